@@ -3,26 +3,12 @@ public import CommandKit
 /// The commands that start a cluster, or ask its supervisor.
 public enum CommandCatalog {
     public static let all = CommandSpec.all(
-        in: [lifecycle, changes, observation, faults, outages, files].joined(
+        in: [lifecycle, changes, observation, FaultCommand.help, files].joined(
             separator: "\n\n"
         )
     )
 
     private static let clusterAndJSON = CommonOptions.clusterAndJSON
-    private static let target = """
-        TARGET: a region, a zone (us-east-1/a), a node, or "all"
-        """
-    private static let repetition = """
-        --every DURATION: repeat the fault at this interval until it is healed
-        --count N: with --every: stop after N occurrences
-        """
-    private static let duration = """
-        --for DURATION: heal automatically after this time, such as 30s
-        \(repetition)
-        """
-    private static let force =
-        "--force: with --wipe: proceed even if partitions are lost permanently"
-
     private static let reshaped = """
         TABLE: the table
         --partition N: the partition's number in "atoll partitions"
@@ -288,136 +274,6 @@ public enum CommandCatalog {
         = the replicas are equal
         = the replicas differ
         = INCONCLUSIVE: a region is unavailable, or nothing differs but changes are in flight
-        """
-
-    private static let faults = """
-        fault kill: kill -9 a node, or all nodes of a zone or region
-        \(target)
-        --for DURATION: restart the nodes after this time
-        \(repetition)
-        --wipe: also erase the disk, so the node restarts empty
-        \(force)
-        \(clusterAndJSON)
-        $ atoll fault kill us-east-1-a --for 10s # down for ten seconds
-        $ atoll fault kill us-east-1-a --wipe # lose a machine and its disk
-        $ atoll fault kill us-east-1-dax-a # one DAX node; us-east-1-dax means all
-
-        fault freeze: suspend the processes of a node, zone or region (SIGSTOP)
-        ~ fault pause
-        \(target)
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault freeze eu-west-1 --for 20s # freeze every node of a region
-
-        fault restart: kill a node and start it again
-        \(target)
-        \(repetition)
-        --wipe: erase its disk and wait until it is rebuilt from its peers
-        \(force)
-        \(clusterAndJSON)
-        $ atoll fault restart us-east-1-b --wipe # replace a node's disk
-        $ atoll fault restart us-east-1 --wipe --force # lose a region's data permanently
-
-        fault partition: cut the network between two targets
-        A: a region, a zone or a node
-        B: a region, a zone, a node, or "rest" for everything else
-        --one-way: drop only traffic from A to B
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault partition us-east-1 eu-west-1 # disconnect two regions
-        $ atoll fault partition us-east-1 rest --for 30s # isolate a region
-        $ atoll fault partition us-east-1 rest --for 300ms --every 1s # a flapping link
-
-        fault slow: add latency, jitter, packet loss or a bandwidth limit between two targets
-        A: a region, a zone or a node
-        B: a region, a zone, a node, or "rest" for everything else
-        --latency DURATION: added one-way delay, such as 120ms
-        --jitter DURATION: maximum random extra delay
-        --loss PERCENT: share of frames lost and retransmitted, such as 2%
-        --bandwidth RATE: bandwidth limit, such as 1Mbit
-        --one-way: affect only traffic from A to B
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault slow us-east-1 eu-west-1 --latency 200ms # add 200 ms each way
-        $ atoll fault slow eu-west-1 rest --loss 5% --for 1m # a lossy link
-
-        fault clock: skew the wall clock of a node, zone or region
-        \(target)
-        --offset DURATION: ahead (+120ms) or behind (-120ms)
-        --drift PPM: too fast (40ppm) or too slow (-40ppm)
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault clock eu-west-1 --offset -500ms # set a region's clocks back
-
-        fault pause-replication: pause replication between regions; writes queue until it heals
-        A: a region
-        [B]: another region (default: all others)
-        --one-way: only from A to B
-        --table TABLE: only this table (default: all); may be repeated
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault pause-replication us-east-1 # pause replication to and from a region
-        $ atoll fault pause-replication us-east-1 --table orders # pause one table
-
-        fault deny-replication: revoke a region's replication permission; permanent after 20 hours
-        REGION: a region
-        --table TABLE: only this table (default: all); may be repeated
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault deny-replication eu-west-1 --for 19h # healed in time, so it catches up
-        $ atoll fault deny-replication eu-west-1 --table orders # one table only
-        """
-
-    /// What the shapes of an outage need.
-    private static let outage = """
-        --error CODE: with --shape errors: an HTTP status or error name (default 503)
-        --latency DURATION: with --shape slow: the delay per request (default 1s)
-        --in-flight POLICY: when silent or cut: drop writes (default), or deliver them on heal
-        """
-
-    private static let outages = """
-        fault endpoint: make a region's endpoint fail while its nodes stay healthy
-        REGION: a region
-        --shape SHAPE: refuse (connections), silent (no response), errors or slow (required)
-        (--refuse): deprecated; use --shape refuse
-        (--blackhole): deprecated; use --shape silent
-        \(outage)
-        --operations NAME,NAME: with --shape errors: fail only these, such as PutItem,Query
-        --table TABLE: with --shape errors: fail only requests for this table
-        --share PERCENT: with --shape errors: fail this random share of requests
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault endpoint us-east-1 --shape silent --for 1m # clients time out
-        $ atoll fault endpoint us-east-1 --shape errors --error AccessDeniedException # locked out
-        $ atoll fault endpoint us-east-1 --shape errors --share 5% # intermittent errors
-
-        fault empty-dns: return empty DNS responses for a region; open connections keep working
-        REGION: a region of a cluster with a global endpoint
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault empty-dns us-east-1 --for 1m # like the DynamoDB outage of October 2025
-
-        fault region-down: simulate the outage of a whole region
-        REGION: a region
-        --shape SHAPE: dead (default), cut, refuse, silent, errors or slow: docs/reference/faults.md
-        \(outage)
-        \(duration)
-        \(clusterAndJSON)
-        $ atoll fault region-down us-east-1 --for 1m # a minute without a region
-        $ atoll fault region-down us-east-1 --shape cut # the region runs but is unreachable
-
-        faults: list the active faults
-        \(clusterAndJSON)
-        $ atoll faults # IDs, ages, time left and effects
-
-        heal: remove one fault or all faults, and verify recovery
-        [ID]: such as f1, from "atoll faults"
-        --all: remove every fault
-        \(clusterAndJSON)
-        $ atoll heal f1 # undo one fault
-        $ atoll heal --all # undo everything
-        = the faults are healed
-        = a problem remains, such as a partition without a leader
         """
 
     private static let files = """

@@ -1,21 +1,20 @@
+import ClusterReports
 public import CommandKit
+import ControlAPI
 import HTTP
 import JSON
-public import Supervisor
 
 /// The commands that talk to a running supervisor.
 public struct FleetCommands {
     private let command: ParsedCommand
     private let console: Console
 
-    /// `reader` is for starts of clusters that have data.
     public static func run(
         _ command: ParsedCommand,
-        _ console: Console,
-        _ reader: DataReader
+        _ console: Console
     ) throws(ClusterError) -> Int32 {
         do throws(ClusterError) {
-            return try FleetCommands(command: command, console: console).run(reader)
+            return try FleetCommands(command: command, console: console).run()
         } catch {
             guard command.spec.name == "diff", command.alias == nil else { throw error }
             // A comparison that did not take place found no difference.
@@ -24,10 +23,24 @@ public struct FleetCommands {
         }
     }
 
-    private func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
+    /// Calls a route, and prints its response as JSON or through `text`.
+    func show<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        text: (Response, TextStyle) -> String
+    ) throws(ClusterError) -> Int32 {
+        let reply = try self.client.call(route, request)
+        if self.command.has("--json") {
+            self.console.print(reply.json)
+        } else {
+            self.console.print(text(reply.value, self.console.style))
+        }
+        return ExitCode.done
+    }
+
+    private func run() throws(ClusterError) -> Int32 {
         let (command, console) = (self.command, self.console)
         switch command.spec.name {
-        case "up": return try UpCommand(command: command, console: console).run(reader)
         case "down": return try DownCommand.run(command, console)
         case "status":
             return try self.show("/v1/status") { json, style in
@@ -71,8 +84,10 @@ public struct FleetCommands {
             return try ChangeCommand(command: command, console: console, client: self.client).run()
         case "diff": return try self.diff()
         case "faults":
-            return try self.show("/v1/faults") { FaultView($1, choice: command.choice).list($0) }
-        case "heal": return try self.heal()
+            return try self.show(SupervisorAPI.faults) {
+                FaultView($1, choice: command.choice).list($0.faults)
+            }
+        case "heal": return try HealCommand.run(command, console)
         case "topology check", "topology show": return TopologyCommand.run(command, console)
         default: return try FaultCommand.run(command, console)
         }
@@ -229,41 +244,5 @@ public struct FleetCommands {
         case "different": return ExitCode.failed
         default: return isVerify ? ExitCode.failed : ExitCode.undecided
         }
-    }
-
-    private func heal() throws(ClusterError) -> Int32 {
-        let id = self.command.positional(0)
-        guard (id == nil) == self.command.has("--all") else {
-            throw ClusterError(
-                "heal needs either a fault ID or --all",
-                hint: "atoll faults lists the IDs."
-            )
-        }
-        let body: JSONValue = id.map { ["id": .string($0)] } ?? [:]
-        let client = try self.client
-        let answer = try client.send("POST", "/v1/heal", body, timeoutMilliseconds: 180_000)
-        guard answer.json["healed"] != nil else {
-            throw ControlClient.error(answer.json, answer.status)
-        }
-        let isForPeople = !self.command.has("--json")
-        if isForPeople {
-            let view = FaultView(self.console.style, choice: self.command.choice)
-            self.console.print(view.healed(answer.json, isAll: id == nil))
-        }
-        var json = answer.json
-        var isWhole = true
-        // To heal all has waited for the refill.
-        if id != nil, answer.status == 200 {
-            let refill = RefillView(client: client, console: self.console, isShown: isForPeople)
-            var healed = json.list("healed")
-            for index in healed.indices where healed[index]["wipes"]?.bool == true {
-                let end = try refill.follow(healed[index])
-                healed[index]["refill"] = end
-                isWhole = isWhole && end["whole"]?.bool == true
-            }
-            json["healed"] = .array(healed)
-        }
-        if !isForPeople { self.console.print(json) }
-        return answer.status == 200 && isWhole ? ExitCode.done : ExitCode.failed
     }
 }

@@ -1,10 +1,11 @@
+import ClusterFiles
+import ClusterReports
 import CommandKit
 import EventLoop
 import Experiments
 import Glibc
 import JSON
 import Primitives
-import Supervisor
 import TableTemplates
 import Topology
 
@@ -170,7 +171,7 @@ import Topology
         let output = Glibc.open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         defer { Glibc.close(output) }
         return try RunProgram(
-            [UpCommand.program] + line.split(separator: " ").map(String.init),
+            [Program.ownPath] + line.split(separator: " ").map(String.init),
             isLine: false,
             in: self.directory.path,
             ClientEnvironment.current.setting(["ATOLL_DIR": self.directory.cluster]),

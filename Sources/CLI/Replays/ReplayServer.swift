@@ -1,10 +1,10 @@
 import CommandKit
+import ControlServer
 import Dashboard
 import EventLoop
 import HTTP
 import JSON
 import SimCommands
-import Supervisor
 
 /// Shows one film on its page, until somebody ends it.
 enum ReplayServer {

@@ -1,8 +1,8 @@
+import ClusterFiles
 public import CommandKit
 import Glibc
 import JSON
 import Primitives
-import Supervisor
 import Topology
 
 /// What a snapshot says of itself: the first member of its file, one line of JSON.

@@ -1,8 +1,8 @@
+public import ClusterFiles
 public import CommandKit
 import EventLoop
 import Glibc
 import JSON
-public import Supervisor
 import Topology
 
 /// `atoll snapshot …`, and what `atoll up --snapshot` does before it is a start like any other.
@@ -202,7 +202,7 @@ public struct SnapshotCommands {
     private func prepareStart(from word: String) throws(ClusterError) -> ParsedCommand {
         let copy = try self.store.copy(of: self.store.existing(word)) { self.tell("unpacking", $0) }
         let name = self.command.value("--cluster") ?? copy.manifest.cluster
-        try UpCommand.check(clusterName: name)
+        try ClusterDirectory.check(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let asked = StartCommand(self.command)
         let beside = asked.line(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])

@@ -1,7 +1,7 @@
+import ClusterFiles
 import CommandKit
 import Glibc
 import JSON
-import Supervisor
 
 /// A snapshot as one file: a tar archive of its manifest, and of what that lists in its order.
 ///

@@ -1,7 +1,7 @@
+import ClusterFiles
 import CommandKit
 import Glibc
 import JSON
-import Supervisor
 import Topology
 
 /// A snapshot's files as they are to lie in one cluster's directory, put together beside those that

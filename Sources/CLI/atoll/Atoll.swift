@@ -1,5 +1,6 @@
 import Agent
 import ClusterCommands
+import ClusterFiles
 import CommandKit
 import DataCommands
 import Demos
@@ -29,7 +30,13 @@ import TopUI
         [
             (
                 CommandCatalog.all,
-                { try FleetCommands.run(SnapshotCommands.prepare($0, $1, .stores), $1, .stores) }
+                { command, console in
+                    guard command.spec.name == "up" else {
+                        return try FleetCommands.run(command, console)
+                    }
+                    let start = try SnapshotCommands.prepare(command, console, .stores)
+                    return try UpCommand(command: start, console: console).run(.stores)
+                }
             ),
             (LocalCommand.all, LocalCommand.run),
             (TopCommand.all, TopCommand.run),

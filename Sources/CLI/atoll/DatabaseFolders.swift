@@ -1,8 +1,8 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
 import Gateway
 import Glibc
-import Supervisor
 
 /// The databases of `atoll local` without `-sharedDb`: the main cluster and its `databases/db-N`.
 ///
@@ -60,7 +60,7 @@ struct DatabaseFolders: DatabaseStore {
         do throws(LoopError) {
             let log = try Files.openLog(path)
             defer { close(log) }
-            return try loop.spawn(ChildProcess.Command(UpCommand.program, words, output: log)) {
+            return try loop.spawn(ChildProcess.Command(Program.ownPath, words, output: log)) {
                 onExit(Self.failure("\(ChildProcess.end(status: $0, signal: $1)); see \(path)"))
             }
         } catch {

@@ -1,3 +1,4 @@
+import ClusterFiles
 import CommandKit
 import DynamoAPI
 import EventLoop
@@ -5,7 +6,6 @@ import Gateway
 import GatewayAuth
 import Primitives
 import Recorder
-import Supervisor
 import Topology
 
 /// `atoll gateway`: the endpoints of all regions, until it is told to stop.

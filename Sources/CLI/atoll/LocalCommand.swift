@@ -1,9 +1,9 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
 import Gateway
 import Glibc
 import NodeHost
-import Supervisor
 import Topology
 
 /// `atoll local`: translates DynamoDB Local's flags into a topology, then becomes `atoll up`.
@@ -80,7 +80,7 @@ struct LocalCommand {
         } catch {
             throw ClusterError(error)
         }
-        var words = [UpCommand.program, "up", file, "--cluster", self.options.cluster]
+        var words = [Program.ownPath, "up", file, "--cluster", self.options.cluster]
         if self.options.database == nil {
             for note in self.options.notes { self.console.print("  \(note)\n") }
             words += ["--local", self.options.origins, "--listen", self.options.address.text]

@@ -1,8 +1,8 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
 import NodeHost
 import Primitives
-import Supervisor
 import Topology
 
 /// `atoll node`: one replica node, until it is told to stop.

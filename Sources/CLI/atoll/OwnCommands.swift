@@ -1,9 +1,9 @@
+import ClusterFiles
 import CommandKit
 import Demos
 import DynamoAPI
 import Experiments
 import JSON
-import Supervisor
 import Topology
 
 /// What the program tells of itself.

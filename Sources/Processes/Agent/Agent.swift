@@ -1,11 +1,12 @@
 import CommandKit
+import ControlAPI
+import ControlServer
 import EventLoop
 import Glibc
 import HTTP
 import HTTPClient
 import JSON
 import Primitives
-import Supervisor
 import Topology
 
 /// Keeps one node on its host: starts it, does to its process what faults ask, and ends with it.

@@ -1,8 +1,9 @@
+import ClusterFiles
 import CommandKit
+import ControlAPI
 import Glibc
 import JSON
 import KMSService
-import Supervisor
 import Topology
 
 /// All that an agent keeps on its host's disk.

@@ -1,7 +1,7 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import Primitives
-import Supervisor
 import Topology
 
 /// What `atoll agent` is told.

@@ -1,9 +1,10 @@
+import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
 import JSON
 import Primitives
-import Supervisor
 import Topology
 
 /// What an agent asks the others before it starts its node: what its disk is, and what time it is.

@@ -1,7 +1,8 @@
+import ClusterFiles
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
-import Supervisor
 
 /// The process of an agent's node, and what it prints.
 @MainLoop final class NodeKeeper {
@@ -13,7 +14,7 @@ import Supervisor
     private let loop: EventLoop
     private let log: String
     /// Read at once: when the file is replaced, the system calls this process's "deleted".
-    private let program = UpCommand.program
+    private let program = Program.ownPath
     private var child: ChildProcess?
     private(set) var process: AgentReport.Process?
     /// How the last process has ended, for people.

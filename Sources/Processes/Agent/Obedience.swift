@@ -1,5 +1,5 @@
+public import ControlAPI
 public import Primitives
-public import Supervisor
 
 /// Whose orders an agent takes, and for how long they hold.
 ///

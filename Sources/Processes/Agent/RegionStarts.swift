@@ -1,8 +1,8 @@
 import CommandKit
+import ControlServer
 import HTTPClient
 import JSON
 import Primitives
-import Supervisor
 import Topology
 
 /// Knows how often the other nodes of a region were started, and has them know that of its own.

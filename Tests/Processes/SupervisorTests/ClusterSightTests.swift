@@ -13,7 +13,7 @@ import Testing
 
     /// Two nodes with which all is well.
     private func sight(_ program: Program = Self.program(10, 11)) -> ClusterSight {
-        var filling = CopyReport.Filling()
+        var filling = RebuildProgress()
         (filling.placed, filling.whole) = (5, 5)
         return ClusterSight(
             [("a", "b"), ("b", "a")].map { name, other in

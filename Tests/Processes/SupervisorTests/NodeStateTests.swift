@@ -98,7 +98,7 @@ import Testing
     private func whole(_ looks: [(whole: Int, refilling: Int, placed: Int)]) -> [Int] {
         var mark = RefillMark()
         return looks.map { look in
-            var filling = CopyReport.Filling()
+            var filling = RebuildProgress()
             (filling.whole, filling.refilling, filling.placed) = look
             return mark.take(filling).whole
         }

@@ -1,8 +1,8 @@
+import ClusterReports
 import CommandKit
 import EventLoop
 import Glibc
 import JSON
-import Supervisor
 import Topology
 
 /// `atoll node add`, `node remove`, `node replace`, `cluster plan`, `apply` and `wait`.

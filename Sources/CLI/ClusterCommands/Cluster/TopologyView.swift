@@ -1,8 +1,9 @@
+import ClusterFiles
+import ClusterReports
 import CommandKit
 import DNSFailover
 public import JSON
 import Primitives
-import Supervisor
 public import Topology
 
 extension Topology {

@@ -1,6 +1,6 @@
+import ClusterFiles
 import CommandKit
 import JSON
-import Supervisor
 
 /// `atoll cluster upgrade`: has the supervisor take one step after the other, and tells of each.
 struct UpgradeCommand {

@@ -1,11 +1,11 @@
 public import CommandKit
-public import JSON
-import Supervisor
+public import ControlAPI
+import JSON
 
-/// Faults for people.
+/// Formats faults and their measurements as text.
 public struct FaultView {
     let style: TextStyle
-    /// What the commands that are named need besides: ``ParsedCommand/choice``.
+    /// The options that suggested commands need: ``ParsedCommand/choice``.
     let choice: String
 
     public init(_ style: TextStyle, choice: String) {
@@ -13,52 +13,52 @@ public struct FaultView {
         self.choice = choice
     }
 
-    public func injected(_ json: JSONValue) -> String {
-        let id = json["id"]?.string ?? "?"
-        var text = "\(self.style.bold(id)) \(json["title"]?.string ?? "")\n"
-        text += self.measurements(json)
-        if let delay = json["startDelayMs"]?.uint64, delay >= Self.notableDelayMilliseconds {
-            text += "  took full effect after \(Self.duration(json["startDelayMs"]))\n"
+    public func injected(_ fault: FaultStatus) -> String {
+        let id = fault.id
+        var text = "\(self.style.bold(id)) \(fault.title)\n"
+        text += self.table(of: fault.measurements)
+        if let delay = fault.startDelayMs, delay >= Self.notableDelayMilliseconds {
+            text += "  took full effect after \(Self.duration(fault.startDelayMs))\n"
         }
-        if json["everyMs"]?.uint64 != nil {
-            let count = json["count"]?.int.map { ", " + Figures.count($0, "time") + " in all" }
-            text += "  repeats every \(Self.duration(json["everyMs"]))\(count ?? "")\n"
-        } else if json["kind"]?.string == RestartFault.kind {
+        if fault.everyMs != nil {
+            let count = fault.count.map { ", " + Figures.count($0, "time") + " in all" }
+            text += "  repeats every \(Self.duration(fault.everyMs))\(count ?? "")\n"
+        } else if fault.kind == FaultSpec.Kind.restart.rawValue {
             return text
         }
-        if json["ended"]?.bool == true {
-            return text + "  ended; it was active for \(Self.duration(json["activeMs"]))\n"
+        if fault.ended == true {
+            return text + "  ended; it was active for \(Self.duration(fault.activeMs))\n"
         }
-        guard json["remainingMs"]?.uint64 != nil else {
+        guard fault.remainingMs != nil else {
             return text + self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
         }
-        return text + "  heals automatically in \(Self.duration(json["remainingMs"]))\n"
+        return text + "  heals automatically in \(Self.duration(fault.remainingMs))\n"
     }
 
     /// A process that needs longer than this to confirm a fault is stalled, not just busy.
     private static let notableDelayMilliseconds: UInt64 = 1_000
 
-    public func healed(_ json: JSONValue, isAll: Bool) -> String {
+    public func healed(_ report: HealReport, isAll: Bool) -> String {
         var text = ""
-        let healed = json.list("healed")
+        let healed = report.healed
         for fault in healed {
-            let id = fault["id"]?.string ?? "?"
-            if let problem = fault["problem"]?.string {
-                let isRetried = fault["healing"]?.bool == true
+            let id = fault.id
+            if let problem = fault.problem {
+                let isRetried = fault.healing
                 text += self.style.red(isRetried ? "not healed " : "not recovered after ")
                 text += "\(id): \(problem)\(isRetried ? "; Atoll keeps trying" : "")\n"
             } else {
-                let end = fault["endedBefore"]?.string.flatMap(FaultEnd.init(rawValue:))
-                text += Self.text(end) + "\(self.style.bold(id)) \(fault["title"]?.string ?? "")\n"
+                let end = fault.endedBefore
+                text += Self.text(end) + "\(self.style.bold(id)) \(fault.title)\n"
             }
-            text += self.measurements(fault)
+            text += self.table(of: fault.measurements)
         }
         if isAll {
             if healed.isEmpty { text += "no faults to heal\n" }
-            for node in json.texts("started") {
+            for node in report.started ?? [] {
                 text += "restarted \(node)\n"
             }
-            let left = json.texts("left")
+            let left = report.left
             text +=
                 left.isEmpty
                 ? self.style.green("No active faults. ")
@@ -68,8 +68,8 @@ public struct FaultView {
         return text
     }
 
-    /// What became of a fault; nil for what this command did.
-    private static func text(_ end: FaultEnd?) -> String {
+    /// Describes how a fault ended; nil means that this command healed it.
+    private static func text(_ end: FaultStatus.End?) -> String {
         switch end {
         case nil: "healed "
         case .byItself: "already expired: "
@@ -80,14 +80,13 @@ public struct FaultView {
         }
     }
 
-    public func list(_ json: JSONValue) -> String {
-        let faults = json.list("faults")
+    public func list(_ faults: [FaultStatus]) -> String {
         guard !faults.isEmpty else { return "No active faults.\n" }
         var table = ReportTable(headings: ["id", "fault", "age", "heals in", "effect"])
         for fault in faults {
             table.row([
-                .plain(fault["id"]?.string ?? "?"), .plain(fault["title"]?.string ?? ""),
-                .number(Self.duration(fault["ageMs"])),
+                .plain(fault.id), .plain(fault.title),
+                .number(Self.duration(fault.ageMs)),
                 .number(Self.remaining(fault)), Self.effect(fault),
             ])
         }
@@ -98,54 +97,53 @@ public struct FaultView {
     }
 
     /// The first thing that was measured, or why there is nothing.
-    private static func effect(_ fault: JSONValue) -> TableCell {
-        if let problem = fault["problem"]?.string { return .bad("not healed: " + problem) }
-        if fault["measuring"]?.bool == true { return .warning("being measured") }
-        if fault["everyMs"]?.uint64 != nil {
-            let total = fault["count"]?.int.map { " of \($0)" } ?? ""
-            let state = fault["active"]?.bool == true ? "is active" : "has ended"
+    private static func effect(_ fault: FaultStatus) -> TableCell {
+        if let problem = fault.problem { return .bad("not healed: " + problem) }
+        if fault.measuring { return .warning("being measured") }
+        if fault.everyMs != nil {
+            let total = fault.count.map { " of \($0)" } ?? ""
+            let state = fault.active == true ? "is active" : "has ended"
             return .plain(
-                "every \(self.duration(fault["everyMs"])): occurrence "
-                    + "\(fault["occurrence"]?.int ?? 1)\(total) \(state)"
+                "every \(self.duration(fault.everyMs)): occurrence "
+                    + "\(fault.occurrence ?? 1)\(total) \(state)"
             )
         }
-        guard let first = fault["measurements"]?.array?.first else { return .plain("") }
-        let (before, after) = (first["before"]?.string ?? "", first["after"]?.string ?? "")
+        guard let first = fault.measurements.first else { return .plain("") }
+        let (before, after) = (first.before, first.after)
         let change = before == after ? after : "\(before) → \(after)"
-        return .plain("\(first["what"]?.string ?? ""): \(change)")
+        return .plain("\(first.what): \(change)")
     }
 
     /// A table of what was measured before and after.
-    func measurements(_ json: JSONValue) -> String {
-        let measurements = json.list("measurements")
+    func table(of measurements: [Measurement]) -> String {
         guard !measurements.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["measured", "before", "after", ""])
         for measurement in measurements {
             table.row([
-                .plain(measurement["what"]?.string ?? ""),
-                .plain(measurement["before"]?.string ?? ""),
-                .plain(measurement["after"]?.string ?? ""), Self.verdict(measurement),
+                .plain(measurement.what),
+                .plain(measurement.before),
+                .plain(measurement.after), Self.verdict(measurement),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private static func verdict(_ measurement: JSONValue) -> TableCell {
-        let expected = measurement["expected"]?.string ?? ""
-        guard measurement["ok"]?.bool == true else { return .bad("✗ expected: \(expected)") }
-        if let reason = measurement["unproved"]?.string {
+    private static func verdict(_ measurement: Measurement) -> TableCell {
+        let expected = measurement.expected
+        guard measurement.ok else { return .bad("✗ expected: \(expected)") }
+        if let reason = measurement.unproved {
             return .warning("not verified: \(reason)")
         }
-        // What is told besides proves nothing.
+        // A measurement without an expectation is only information.
         return expected.isEmpty ? .plain("") : .good("✓")
     }
 
-    private static func remaining(_ fault: JSONValue) -> String {
-        if fault["healing"]?.bool == true { return "now" }
-        return fault["remainingMs"]?.uint64 == nil ? "–" : self.duration(fault["remainingMs"])
+    private static func remaining(_ fault: FaultStatus) -> String {
+        if fault.healing { return "now" }
+        return fault.remainingMs == nil ? "–" : self.duration(fault.remainingMs)
     }
 
-    private static func duration(_ milliseconds: JSONValue?) -> String {
-        Figures.duration((milliseconds?.uint64 ?? 0) * 1_000_000)
+    private static func duration(_ milliseconds: UInt64?) -> String {
+        Figures.duration((milliseconds ?? 0) * 1_000_000)
     }
 }

@@ -1,9 +1,9 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import JSON
 import Primitives
-import Supervisor
 
 /// Follows nodes that came back empty until they hold again all that is placed on them.
 struct RefillView {
@@ -19,9 +19,11 @@ struct RefillView {
     /// - Parameter fault: the report of what emptied them.
     /// - Returns: how it ended.
     /// - Throws: when the supervisor does not answer.
-    func follow(_ fault: JSONValue) throws(ClusterError) -> JSONValue {
-        let names = fault.list("measurements").compactMap { $0["what"]?.string }
-        return try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop) }
+    func follow(_ fault: FaultStatus) throws(ClusterError) -> (isWhole: Bool, json: JSONValue?) {
+        let names = fault.measurements.map(\.what)
+        let end = try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop)
+        }
+        return (end["whole"]?.bool == true, end)
     }
 
     @MainLoop private func follow(

@@ -1,6 +1,7 @@
+import ClusterReports
 public import CommandKit
+import ControlAPI
 public import JSON
-import Supervisor
 
 /// `atoll lag` for people.
 public struct LagView {

@@ -1,7 +1,7 @@
+import ClusterReports
 import CommandKit
 import JSON
 import Primitives
-import Supervisor
 
 /// What `atoll status` says of the scale of time, and of replicas whose time runs out.
 enum LongRuleNotice {

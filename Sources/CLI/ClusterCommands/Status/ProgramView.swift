@@ -1,6 +1,6 @@
+import ClusterFiles
 import CommandKit
 import JSON
-import Supervisor
 
 /// Which processes run which binary, for people.
 struct ProgramView {

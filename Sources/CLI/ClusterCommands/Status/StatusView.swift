@@ -1,6 +1,6 @@
+import ClusterReports
 public import CommandKit
 public import JSON
-import Supervisor
 
 /// `atoll status` for people: nodes, tables, faults and what happened last.
 public struct StatusView {
@@ -43,9 +43,9 @@ public struct StatusView {
         text += StrandedView.text(self.json, self.style)
         text += StreamTable.shortened(self.json.list("shortStreams"), self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
-        let faults = self.json.list("faults")
+        let faults: [FaultStatus] = (try? self.json["faults"]?.decoded()) ?? []
         if !faults.isEmpty {
-            text += "\n" + FaultView(self.style, choice: self.choice).list(self.json)
+            text += "\n" + FaultView(self.style, choice: self.choice).list(faults)
         }
         let events = self.json.list("events")
         for event in events.suffix(5) {

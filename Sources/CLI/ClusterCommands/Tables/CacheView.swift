@@ -1,6 +1,6 @@
+import ClusterReports
 public import CommandKit
 public import JSON
-import Supervisor
 
 /// `atoll dax` for people: of each cluster its nodes, its tables, its ages, and what is stale.
 public struct CacheView {

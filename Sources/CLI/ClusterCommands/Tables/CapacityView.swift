@@ -1,6 +1,6 @@
+import ClusterReports
 import CommandKit
 import JSON
-import Supervisor
 
 /// `atoll capacity` for people.
 struct CapacityView {

@@ -1,10 +1,10 @@
+import ClusterReports
 import CommandKit
 import EventLoop
 import Glibc
 import HTTP
 import JSON
 import Primitives
-import Supervisor
 
 /// `atoll partition split` and `merge`: begins one, and follows it to its end.
 struct ReshapeCommand {

@@ -1,10 +1,10 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
 import Glibc
 import HTTP
 import HTTPClient
 import JSON
-import Supervisor
 import Topology
 
 /// `atoll trigger add` and `remove`: asks a region as any client of Lambda's API does, and defines

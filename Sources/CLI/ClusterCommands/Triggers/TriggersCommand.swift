@@ -1,7 +1,7 @@
+import ClusterFiles
 import CommandKit
 import Glibc
 import JSON
-import Supervisor
 
 /// `atoll triggers`.
 struct TriggersCommand {

@@ -1,7 +1,6 @@
 import CommandKit
 import ExperimentMetrics
 import JSON
-import Supervisor
 
 /// An experiment on auto scaling: the writes of one provisioned table over hours or days.
 ///

@@ -1,7 +1,7 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
 import Glibc
-import Supervisor
 import Topology
 
 /// `atoll exec`: runs a command against a temporary cluster and returns the command's exit status.
@@ -68,7 +68,7 @@ import Topology
         let root = try RunDirectory.temporary("exec").path
         self.removeAfterExit(root)
         defer { try? Files.remove(root) }
-        guard mkdir(root + "/bin", 0o755) == 0, symlink(UpCommand.program, root + "/bin/atoll") == 0
+        guard mkdir(root + "/bin", 0o755) == 0, symlink(Program.ownPath, root + "/bin/atoll") == 0
         else { throw ClusterError(FileError("write", root + "/bin")) }
         let launch = ClusterLaunch(
             topologyFile: topology.path,

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import ExperimentMetrics
 import Glibc
 import HTTP
@@ -62,15 +63,16 @@ extension ExperimentPlan {
             topology: topology,
             topologyText: (try? Files.read(topology.path)) ?? []
         )
+        var outage = FaultRequest(
+            .regionDown(.init { ($0.region, $0.shape) = (self.busiest, "silent") })
+        )
+        outage.timing.forMs = 30_000
         plan.steps = [
             Step(
                 // By then it shows which region that is, and most test suites still run.
                 at: .seconds(3),
                 text: "region-down \(self.busiest) --shape silent --for 30s",
-                action: .fault([
-                    "kind": "region-down", "region": .string(self.busiest), "shape": "silent",
-                    "forMs": 30_000,
-                ]),
+                action: .fault(outage),
                 duration: .seconds(30)
             )
         ]

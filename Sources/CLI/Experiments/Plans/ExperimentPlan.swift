@@ -1,5 +1,6 @@
+public import ControlAPI
 public import ExperimentMetrics
-public import JSON
+import JSON
 public import Primitives
 import Topology
 
@@ -16,8 +17,8 @@ public struct ExperimentPlan: Sendable {
 
     public struct Step: Equatable, Sendable {
         public enum Action: Equatable, Sendable {
-            /// What the control API is asked for.
-            case fault(JSONValue)
+            /// Nil for a fault that an FIS template started, or that a report records.
+            case fault(FaultRequest?)
             /// A line for a shell.
             case run
             /// Its faults become steps of their own as they come.

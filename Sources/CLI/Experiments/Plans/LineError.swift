@@ -1,5 +1,4 @@
 import CommandKit
-import Supervisor
 import Topology
 
 /// Why a line of an experiment is not understood, and what would be.

@@ -1,8 +1,9 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
+import FaultModel
 import JSON
 import Primitives
-import Supervisor
 import Topology
 import YAML
 
@@ -68,11 +69,11 @@ extension PlanReader {
     private func occurrences(of step: ExperimentPlan.Step, _ topology: Topology) -> [ExperimentPlan
         .Step]
     {
-        guard case .fault(var request) = step.action,
+        guard case .fault(var request?) = step.action,
             let schedule = try? FaultLine.schedule(request, topology),
             schedule.repeats, let count = schedule.count
         else { return [step] }
-        (request["everyMs"], request["count"]) = (nil, nil)
+        (request.timing.everyMs, request.timing.count) = (0, 0)
         return (1...count).map { number in
             var occurrence = step
             occurrence.at += schedule.start(of: number)
@@ -233,11 +234,11 @@ extension PlanReader {
         _ topology: Topology
     ) -> ExperimentPlan.Step? {
         do throws(LineError) {
-            let (json, schedule) = try FaultLine.request(text, topology)
+            let (request, schedule) = try FaultLine.request(text, topology)
             return ExperimentPlan.Step(
                 at: at,
                 text: text,
-                action: .fault(json),
+                action: .fault(request),
                 duration: schedule.duration
             )
         } catch {
@@ -253,9 +254,9 @@ enum FaultLine {
     static func request(
         _ text: String,
         _ topology: Topology
-    ) throws(LineError) -> (JSONValue, FaultSchedule) {
+    ) throws(LineError) -> (FaultRequest, FaultSchedule) {
         let words = ["fault"] + text.split(separator: " ").map(String.init)
-        let json: JSONValue
+        let fault: FaultRequest
         do throws(UsageError) {
             let request = try ArgumentParser(commands: CommandCatalog.all).parse(words)
             guard case .run(let command) = request else {
@@ -264,13 +265,13 @@ enum FaultLine {
                     hint: "Name a fault: kill us-east-1-a --for 10s"
                 )
             }
-            json = try self.json(command)
+            fault = try self.request(command)
         } catch {
             throw LineError(message: "\(error.message). \(error.hint)")
         }
         let schedule: FaultSchedule
         do throws(FaultError) {
-            schedule = try self.schedule(json, topology)
+            schedule = try self.schedule(fault, topology)
         } catch {
             throw LineError(
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
@@ -284,17 +285,17 @@ enum FaultLine {
         guard schedule.count ?? 0 <= PlanLimits.stepsMax else {
             throw LineError(message: "--count must be at most \(PlanLimits.stepsMax) in a step")
         }
-        return (json, schedule)
+        return (fault, schedule)
     }
 
-    static func schedule(_ request: JSONValue, _ topology: Topology) throws(FaultError)
+    static func schedule(_ request: FaultRequest, _ topology: Topology) throws(FaultError)
         -> FaultSchedule
     {
-        let arguments = FaultArguments(topology: topology, json: request)
-        return try FaultSchedule(arguments, of: try FaultRegistry.fault(arguments))
+        let fault = try Fault(request.spec, FaultTargets(topology))
+        return try FaultSchedule(request.timing, of: fault, in: topology)
     }
 
-    private static func json(_ command: ParsedCommand) throws(UsageError) -> JSONValue {
+    private static func request(_ command: ParsedCommand) throws(UsageError) -> FaultRequest {
         do throws(ClusterError) {
             return try FaultCommand.request(command)
         } catch {

@@ -137,7 +137,7 @@ struct ReportCommand {
             let step = ExperimentPlan.Step(
                 at: from - measures.span.from,
                 text: outage.text,
-                action: .fault(.null)
+                action: .fault(nil)
             )
             return StepResult(step: step, begunAt: outage.from, fault: outage.name)
         }

@@ -1,3 +1,4 @@
+import ClusterFiles
 public import CommandKit
 import DNSFailover
 public import EventLoop
@@ -7,7 +8,6 @@ import HTTP
 import HTTPClient
 public import JSON
 import Primitives
-import Supervisor
 public import Topology
 
 /// The cluster of a run, its own or one that runs already, through the control API.
@@ -99,7 +99,7 @@ public import Topology
         let words = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
         let environment = ClientEnvironment.current.setting(["ATOLL_DIR": launch.root])
         let command = ChildProcess.Command(
-            UpCommand.program,
+            Program.ownPath,
             words,
             environment: environment.lines,
             output: log
@@ -128,7 +128,7 @@ public import Topology
             )
         }
         let text = String(decoding: Files.tail(launch.log, limit: 2_000), as: UTF8.self)
-        throw Detachment.failure(text, log: launch.log)
+        throw ClusterError.failedStart(text, log: launch.log)
     }
 
     /// Ends it in good order, so that its record has its end; one that is not its own goes on.

@@ -1,6 +1,6 @@
+import ClusterFiles
 import CommandKit
 import EventLoop
-import Supervisor
 import Topology
 
 /// The variables of what a run starts.
@@ -24,7 +24,7 @@ import Topology
         let address = door.address(state.gatewayPort)
         let own = ClientEnvironment.current
         let region = plan.topology.region(plan.topology.defaultRegion).name
-        let folder = Files.directory(of: UpCommand.program)
+        let folder = Files.directory(of: Program.ownPath)
         // A cluster that checks signatures supplies its own key, which AWS rejects.
         let hasClusterKey = topology.security.signatures == .checked
         var granted = door.granted(to: own)

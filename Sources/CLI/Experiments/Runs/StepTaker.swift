@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import JSON
 import Primitives
@@ -66,13 +67,21 @@ import Primitives
         self.results[index].begunAt = max(due, self.loop.now)
         do throws(ClusterError) {
             switch step.action {
-            case .fault(var request):
-                if request["region"]?.string == ExperimentPlan.busiest {
-                    request["region"] = .string(busiest ?? "")
+            case .fault(nil): preconditionFailure("a planned fault has a request")
+            case .fault(var request?):
+                if case .regionDown(var outage) = request.spec,
+                    outage.region == ExperimentPlan.busiest
+                {
+                    outage.region = busiest ?? ""
+                    request.spec = .regionDown(outage)
                 }
-                request["atNs"] = .integer(due)
+                request.timing.atNs = due
                 self.results[index].dueAt = due
-                let answer = try await self.cluster.ask("POST", "/v1/faults", request)
+                let answer = try await self.cluster.ask(
+                    "POST",
+                    "/v1/faults",
+                    JSONValue(encoding: request)
+                )
                 self.results[index].startDelay = answer["startDelayMs"]?.uint64.map {
                     .milliseconds($0)
                 }
@@ -118,7 +127,7 @@ import Primitives
     private func note(_ fault: JSONValue, of action: String, origin: Nanoseconds) {
         let (id, now) = (fault["id"]?.string ?? "", self.loop.now)
         let text = "\(fault["title"]?.string ?? id) (\(action))"
-        let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault([:]))
+        let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault(nil))
         self.progress.step(step, at: step.at)
         self.faults.append(id)
         self.results.append(

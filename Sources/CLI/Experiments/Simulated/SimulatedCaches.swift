@@ -1,9 +1,9 @@
 import Checkers
 import ExperimentMetrics
+import FaultModel
 import History
 import Primitives
 import Simulation
-import Supervisor
 import Topology
 
 /// The caches of an experiment and its failovers in virtual time, and what clients saw of them.

@@ -1,8 +1,9 @@
 import CommandKit
+import ControlAPI
+import FaultModel
 import JSON
 import Primitives
 import Simulation
-import Supervisor
 import Topology
 
 /// A step's fault as the simulation knows it: often several at once.
@@ -11,6 +12,7 @@ import Topology
 /// both.
 struct SimulatedFaults {
     let topology: Topology
+    private let targets: FaultTargets
     private let regionOfNode: [Int]
 
     /// How long a process takes to start again.
@@ -18,7 +20,7 @@ struct SimulatedFaults {
 
     /// A restart says none, and takes its time.
     static func duration(of step: ExperimentPlan.Step) -> Nanoseconds {
-        guard case .fault(let request) = step.action, request["kind"]?.string == "restart" else {
+        guard case .fault(let request?) = step.action, request.kind == .restart else {
             return step.duration
         }
         return self.restartTime
@@ -26,16 +28,15 @@ struct SimulatedFaults {
 
     init(_ topology: Topology) {
         self.topology = topology
+        self.targets = FaultTargets(topology)
         self.regionOfNode = topology.nodes.map { Int($0.region.rank) }
     }
 
     /// - Throws: that the simulation has no such fault.
     func planned(_ step: ExperimentPlan.Step) throws(FaultError) -> [PlannedFault] {
-        guard case .fault(let request) = step.action else { return [] }
-        let arguments = FaultArguments(topology: self.topology, json: request)
-        let kind = request["kind"]?.string ?? ""
+        guard case .fault(let request?) = step.action else { return [] }
         let lasts = Self.duration(of: step)
-        return try self.faults(kind, arguments).map {
+        return try self.faults(request.spec).map {
             PlannedFault(at: step.at, lasts: lasts, fault: $0)
         }
     }
@@ -48,64 +49,58 @@ struct SimulatedFaults {
         }
     }
 
-    private func faults(
-        _ kind: String,
-        _ arguments: FaultArguments
-    ) throws(FaultError) -> [Simulation.Fault] {
-        if let faults = self.cacheFaults(kind, of: arguments.json["target"]?.string) {
-            return faults
-        }
-        switch kind {
-        case "kill", "restart":
+    private func faults(_ spec: FaultSpec) throws(FaultError) -> [Simulation.Fault] {
+        let targets = self.targets
+        switch spec {
+        case .kill(let options), .restart(let options):
+            if let faults = self.cacheFaults(of: options.target, freezes: false) { return faults }
             // The simulator wipes a disk only when that loses nothing.
-            let targets = try arguments.nodes("target")
-            guard !arguments.flag("force") || self.leavesMajorities(without: targets) else {
+            let nodes = try targets.nodes(options.target)
+            guard !options.force || self.leavesMajorities(without: nodes) else {
                 throw FaultError.notSimulated("permanent data loss (--force) is not simulated")
             }
-            let isWiped = arguments.flag("wipe")
-            return targets.map { isWiped ? .wipe(node: $0) : .crash(node: $0) }
-        case "freeze": return try arguments.nodes("target").map { .freeze(node: $0) }
-        case "partition":
-            let (a, b) = try arguments.sides()
+            return nodes.map { options.wipe ? .wipe(node: $0) : .crash(node: $0) }
+        case .freeze(let options):
+            if let faults = self.cacheFaults(of: options.target, freezes: true) { return faults }
+            return try targets.nodes(options.target).map { .freeze(node: $0) }
+        case .partition(let options):
+            let (a, b) = try targets.sides(options.a, options.b)
             let there = a.flatMap { from in b.map { Simulation.Fault.cut(from: from, to: $0) } }
             let back = b.flatMap { from in a.map { Simulation.Fault.cut(from: from, to: $0) } }
-            return arguments.flag("oneWay") ? there : there + back
-        case "slow": return try self.slowLinks(arguments)
-        case "clock":
-            let offset = try arguments.signed("offsetNs")
-            let drift = Int32(clamping: try arguments.signed("driftPpm"))
-            return try arguments.nodes("target").map {
-                .clock(node: $0, ClusterPlan.ClockSetting(offset: offset, drift: drift))
+            return options.oneWay ? there : there + back
+        case .slow(let options): return try self.slowLinks(options)
+        case .clock(let options):
+            let drift = Int32(clamping: options.driftPpm)
+            return try targets.nodes(options.target).map {
+                .clock(node: $0, ClusterPlan.ClockSetting(offset: options.offsetNs, drift: drift))
             }
-        case "pause-replication": return try self.pauses(arguments)
-        case "deny-replication":
-            guard arguments.json.texts("tables").isEmpty else {
+        case .pauseReplication(let options): return try self.pauses(options)
+        case .denyReplication(let options):
+            guard options.tables.isEmpty else {
                 throw FaultError.notSimulated(
                     "denying replication for individual tables is not simulated"
                 )
             }
             let regions = self.topology.regions.indices
-            return Simulation.Fault.denial(of: try arguments.region("region"), among: regions)
-        case "endpoint":
-            let region = try arguments.region("region")
-            return [.endpoint(region: region, try self.trouble(arguments))]
-        // It is a part of the `RoutePlan`.
-        case "empty-dns" where self.topology.routing != nil: return []
-        case "region-down": return try self.outage(arguments)
-        default: throw FaultError.notSimulated("\(kind) is not simulated")
+            return Simulation.Fault.denial(of: try targets.region(options.region), among: regions)
+        case .endpoint(let options):
+            let region = try targets.region(options.region)
+            return [.endpoint(region: region, try self.trouble(options))]
+        // The `RoutePlan` simulates this fault.
+        case .emptyDNS: return []
+        case .regionDown(let options): return try self.outage(options)
         }
     }
 
-    /// Nil where the target is no region's cache, nor a node of one.
-    private func cacheFaults(_ kind: String, of target: String?) -> [Simulation.Fault]? {
-        guard ["kill", "restart", "freeze"].contains(kind) else { return nil }
+    /// Returns nil if the target is not a DAX cluster or node.
+    private func cacheFaults(of target: String, freezes: Bool) -> [Simulation.Fault]? {
         var faults: [Simulation.Fault] = []
         for (rank, region) in self.topology.regions.enumerated() {
             for place in 0..<(region.dax?.nodeCount ?? 0) {
                 let name = DaxSettings.nodeName(region: region.name, place: place)
                 guard target == name || target == region.name + "-dax" else { continue }
                 faults.append(
-                    .cache(region: rank, place: place, kind == "freeze" ? .freeze : .crash)
+                    .cache(region: rank, place: place, freezes ? .freeze : .crash)
                 )
             }
         }
@@ -114,14 +109,14 @@ struct SimulatedFaults {
 
     // MARK: Links
 
-    private func slowLinks(_ arguments: FaultArguments) throws(FaultError) -> [Simulation.Fault] {
-        let (a, b) = try arguments.sides()
+    private func slowLinks(_ options: FaultSpec.Slow) throws(FaultError) -> [Simulation.Fault] {
+        let (a, b) = try self.targets.sides(options.a, options.b)
         let pairs = try self.regionPairs(a, b)
-        let latency = try arguments.count("latencyUs") * 1_000
-        let jitter = try arguments.count("jitterUs") * 1_000
-        let loss = UInt32(clamping: try arguments.count("lossPpm"))
-        let bandwidth = try arguments.count("bandwidth")
-        return (arguments.flag("oneWay") ? pairs : pairs + pairs.map { ($1, $0) }).map { from, to in
+        let latency = options.latencyUs * 1_000
+        let jitter = options.jitterUs * 1_000
+        let loss = UInt32(clamping: options.lossPpm)
+        let bandwidth = options.bandwidth
+        return (options.oneWay ? pairs : pairs + pairs.map { ($1, $0) }).map { from, to in
             var settings = self.link(from, to)
             settings.latency += latency
             settings.jitter += jitter
@@ -152,23 +147,25 @@ struct SimulatedFaults {
         return sides[0].flatMap { from in sides[1].map { (from, $0) } }
     }
 
-    private func pauses(_ arguments: FaultArguments) throws(FaultError) -> [Simulation.Fault] {
-        guard arguments.json.texts("tables").isEmpty else {
+    private func pauses(_ options: FaultSpec.PauseReplication) throws(FaultError) -> [Simulation
+        .Fault]
+    {
+        guard options.tables.isEmpty else {
             throw FaultError.notSimulated("pausing individual tables is not simulated")
         }
-        let one = try arguments.region("a")
+        let one = try self.targets.region(options.a)
         var others = self.topology.regions.indices.filter { $0 != one }
-        if arguments.json["b"]?.string != nil { others = [try arguments.region("b")] }
+        if let b = options.b { others = [try self.targets.region(b)] }
         let there = others.map { Simulation.Fault.pauseReplication(from: one, to: $0) }
         let back = others.map { Simulation.Fault.pauseReplication(from: $0, to: one) }
-        return arguments.flag("oneWay") ? there : there + back
+        return options.oneWay ? there : there + back
     }
 
     // MARK: Regions
 
-    private func trouble(_ arguments: FaultArguments) throws(FaultError) -> EndpointTrouble {
-        let outage = try Outage(arguments, among: OutageShape.ofEndpoints)
-        guard try PartialErrors(arguments, outage) == nil else {
+    private func trouble(_ options: FaultSpec.Endpoint) throws(FaultError) -> EndpointTrouble {
+        let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
+        guard try PartialErrors(options, error: outage.error) == nil else {
             throw FaultError.notSimulated("errors for only some requests are not simulated")
         }
         let trouble = EndpointTrouble(
@@ -182,20 +179,25 @@ struct SimulatedFaults {
         return trouble
     }
 
-    /// As ``RegionDownFault`` does it.
-    private func outage(_ arguments: FaultArguments) throws(FaultError) -> [Simulation.Fault] {
-        let region = try arguments.region("region")
-        let nodes = try arguments.nodes("region")
+    /// Applies the same effects as `Fault` does on a real cluster.
+    private func outage(_ options: FaultSpec.Endpoint) throws(FaultError) -> [Simulation.Fault] {
+        let region = try self.targets.region(options.region)
+        let nodes = try self.targets.nodes(options.region)
         let others = self.topology.regions.indices.filter { $0 != region }
         let endpoint = { (trouble: EndpointTrouble) in
             Simulation.Fault.endpoint(region: region, trouble)
         }
-        let outage = try Outage(arguments, among: OutageShape.allCases, default: .dead)
+        let outage = try Outage(
+            options,
+            of: .regionDown,
+            among: OutageShape.allCases,
+            default: .dead
+        )
         let silence = endpoint(outage.inFlight == .deliver ? .holding : .silent)
         switch outage.shape {
         case .dead: return [endpoint(.refuse), .regionCrash(region: region)]
         case .silent:
-            let cache = self.cacheFaults("freeze", of: self.topology.regions[region].name + "-dax")
+            let cache = self.cacheFaults(of: options.region + "-dax", freezes: true)
             return [silence] + nodes.map { .freeze(node: $0) } + (cache ?? [])
         case .cut: return [silence, .regionIsolate(region: region)]
         case .refuse:

@@ -1,8 +1,8 @@
 import CommandKit
 import ExperimentMetrics
+import FaultModel
 import Primitives
 import Simulation
-import Supervisor
 import Topology
 
 /// The steps on tables that a simulation knows: backups of the load's table, and restores of it.

@@ -1,10 +1,11 @@
+import ControlAPI
 import DNSFailover
 import ExperimentMetrics
+import FaultModel
 import History
 import JSON
 import Primitives
 import Simulation
-import Supervisor
 import Topology
 
 extension RoutePlan {
@@ -30,9 +31,10 @@ extension RoutePlan {
                 }
                 let region = names.firstIndex(of: name) ?? 0
                 self.changes.append(Change(at: step.at, isOn ? .on : .off, region: region))
-            } else if case .fault(let request) = step.action, request["kind"] == "empty-dns" {
-                let arguments = FaultArguments(topology: plan.topology, json: request)
-                let region = try arguments.region("region")
+            } else if case .fault(let request?) = step.action,
+                case .emptyDNS(let options) = request.spec
+            {
+                let region = try FaultTargets(plan.topology).region(options.region)
                 self.changes.append(Change(at: step.at, .emptied, region: region))
                 self.changes.append(Change(at: step.at + step.duration, .restored, region: region))
             }

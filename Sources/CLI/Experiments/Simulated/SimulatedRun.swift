@@ -1,10 +1,10 @@
 import CommandKit
 import ExperimentMetrics
+import FaultModel
 import History
 import Primitives
 import SimCommands
 import Simulation
-import Supervisor
 import Topology
 
 /// Runs an experiment in virtual time: the same file, the same figures, a seed for each run.

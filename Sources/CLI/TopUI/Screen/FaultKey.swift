@@ -1,3 +1,4 @@
+import ControlAPI
 import Dashboard
 import JSON
 
@@ -39,11 +40,11 @@ enum FaultKey: Character, CaseIterable {
     }
 
     /// In microseconds, and in nanoseconds.
-    private static let latencyAdded = 200_000
-    private static let clockBehind = 2_000_000_000
+    private static let latencyAdded: UInt64 = 200_000
+    private static let clockBehind: Int64 = 2_000_000_000
 
-    /// The body of `POST /v1/faults`; nil where this cannot be done.
-    func request(for selection: Selection, in film: FilmCopy) -> JSONValue? {
+    /// The fault that this key injects; nil if it does not apply to the selection.
+    func request(for selection: Selection, in film: FilmCopy) -> FaultSpec? {
         switch selection {
         case .way(let way):
             let (from, to) = film.ways[way]
@@ -56,28 +57,21 @@ enum FaultKey: Character, CaseIterable {
         }
     }
 
-    private func request(_ name: String, _ other: String?, isRegion: Bool) -> JSONValue? {
-        let target = JSONValue.string(name)
-        let rest = JSONValue.string(other ?? "rest")
-        let isPair = other != nil
+    private func request(_ name: String, _ other: String?, isRegion: Bool) -> FaultSpec? {
+        let (rest, isPair) = (other ?? "rest", other != nil)
         switch self {
-        case .cut: return ["kind": "partition", "a": target, "b": rest]
+        case .cut: return .partition(.init { ($0.a, $0.b) = (name, rest) })
         case .slow:
-            return [
-                "kind": "slow", "a": target, "b": rest, "latencyUs": .integer(Self.latencyAdded),
-            ]
-        case .kill: return isPair ? nil : ["kind": "kill", "target": target]
-        case .freeze: return isPair ? nil : ["kind": "freeze", "target": target]
-        case .down: return isRegion ? ["kind": "region-down", "region": target] : nil
+            return .slow(.init { ($0.a, $0.b, $0.latencyUs) = (name, rest, Self.latencyAdded) })
+        case .kill: return isPair ? nil : .kill(.init { $0.target = name })
+        case .freeze: return isPair ? nil : .freeze(.init { $0.target = name })
+        case .down: return isRegion ? .regionDown(.init { $0.region = name }) : nil
         case .pause:
             guard isPair || isRegion else { return nil }
-            var json: JSONValue = ["kind": "pause-replication", "a": target]
-            if isPair { json["b"] = rest }
-            return json
+            return .pauseReplication(.init { ($0.a, $0.b) = (name, other) })
         case .skew:
-            return isPair
-                ? nil
-                : ["kind": "clock", "target": target, "offsetNs": .integer(-Self.clockBehind)]
+            guard !isPair else { return nil }
+            return .clock(.init { ($0.target, $0.offsetNs) = (name, -Self.clockBehind) })
         }
     }
 }

@@ -1,3 +1,4 @@
+import ControlAPI
 import Dashboard
 public import JSON
 
@@ -97,29 +98,39 @@ public struct TopState: Sendable {
         }
         let name = selection.name(in: film)
         switch character {
-        case "H": return self.ask("heal all", "/v1/heal", [:])
+        case "H": return self.ask("heal all", SupervisorAPI.heal, HealRequest())
         case "h":
             guard let fault = selection.fault(in: film) else {
                 return self.refuse("heal \(name)", "no active fault affects it")
             }
-            return self.ask("heal \(fault.id)", "/v1/heal", ["id": .string(fault.id)])
+            return self.ask("heal \(fault.id)", SupervisorAPI.heal, .init { $0.id = fault.id })
         default:
             guard let key = FaultKey(rawValue: character) else {
                 return self.refuse(String(character), "no such key; ? shows all")
             }
-            guard let body = key.request(for: selection, in: film) else {
+            guard let spec = key.request(for: selection, in: film) else {
                 return self.refuse("\(key.word) \(name)", "not available for this selection")
             }
-            return self.ask("\(key.word) \(name)", "/v1/faults", body)
+            return self.ask("\(key.word) \(name)", SupervisorAPI.injectFault, FaultRequest(spec))
         }
     }
 
-    private mutating func ask(_ text: String, _ target: String, _ body: JSONValue) -> Order? {
+    private mutating func ask<Request, Response>(
+        _ text: String,
+        _ route: Route<Request, Response>,
+        _ request: Request
+    ) -> Order? {
         // A key that is held down asks once.
         if let deed = self.screen.deed, deed.state == .asked, deed.text == text { return nil }
         self.deedNumber += 1
         self.screen.deed = Deed(text: text, askedAt: self.screen.now)
-        return .ask(method: "POST", target: target, body: body, deed: self.deedNumber)
+        let body = JSONValue(encoding: request)
+        return .ask(
+            method: route.method.name,
+            target: route.path,
+            body: body,
+            deed: self.deedNumber
+        )
     }
 
     private mutating func refuse(_ text: String, _ reason: String) -> Order? {

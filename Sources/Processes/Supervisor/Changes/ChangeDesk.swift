@@ -1,13 +1,19 @@
+import ClusterProcesses
 import CommandKit
+import ControlServer
 import Dashboard
 import EventLoop
 import JSON
 import Primitives
+import Telemetry
 import Topology
 
 /// Takes requests to change the cluster, and lets one change be under way at a time.
 @MainLoop final class ChangeDesk {
-    private unowned let fleet: Supervisor
+    private let editor: MembershipEditor
+    private var telemetry: Telemetry { self.editor.telemetry }
+    private var processes: Processes { self.editor.processes }
+    private var cluster: ClusterContext { self.editor.cluster }
     /// The latest ones, the oldest first: who follows one may look only when the next has begun.
     private var changes: [ClusterChange] = []
     /// Under way, or the last one.
@@ -19,7 +25,7 @@ import Topology
     /// An upgrade asks for its next step at once, unless its command was ended.
     private static let holding: Nanoseconds = .seconds(3)
 
-    init(of fleet: Supervisor) { self.fleet = fleet }
+    init(of editor: MembershipEditor) { self.editor = editor }
 
     /// Null when nothing was changed since the start.
     var json: JSONValue { self.change?.json ?? .null }
@@ -40,12 +46,11 @@ import Topology
     var underWay: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
 
     /// Begins no change between two steps of an upgrade.
-    func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.fleet.loop.now + Self.holding : 0 }
+    func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holding : 0 }
 
     /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
     func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
-        let fleet = self.fleet
-        guard fleet.phase == .ready, !fleet.isStopping else {
+        guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             return .error(
                 409,
                 "the cluster is starting or stopping",
@@ -53,10 +58,10 @@ import Topology
             )
         }
         do throws(ClusterError) {
-            let request = try ChangeRequest(body, fleet.options)
-            await fleet.changeTurn.enter()
-            defer { fleet.changeTurn.leave() }
-            let trial = await ChangeTrial(request, in: fleet)
+            let request = try ChangeRequest(body, self.cluster.options)
+            await self.cluster.changeTurn.enter()
+            defer { self.cluster.changeTurn.leave() }
+            let trial = await ChangeTrial(request, in: self.telemetry)
             var json = trial.json
             if !isTrial {
                 // Before any refusal, which may not hold any more once that is over.
@@ -73,15 +78,15 @@ import Topology
 
     /// A change that is under way takes in only what frees it, or calls a newcomer back.
     private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
-        guard self.fleet.loop.now >= self.heldUntil else {
+        guard self.cluster.loop.now >= self.heldUntil else {
             throw ClusterError(
                 "an upgrade is in progress",
                 hint: "Try again when it has finished: atoll status"
             )
         }
         guard let change = self.change, !change.isOver, !change.isBlocked else { return }
-        if case .remove(let name, false) = request, let id = self.fleet.charter.id(ofNode: name),
-            self.fleet.charter.nodes[id].standing == .joining
+        if case .remove(let name, false) = request, let id = self.cluster.charter.id(ofNode: name),
+            self.cluster.charter.nodes[id].standing == .joining
         {
             return
         }
@@ -92,24 +97,23 @@ import Topology
     }
 
     private func begin(_ request: ChangeRequest, _ trial: ChangeTrial) async throws(ClusterError) {
-        let fleet = self.fleet
         guard !trial.plan.differences.isEmpty else {
             // It may be another file all the same, or lie elsewhere.
             guard request.file != nil else { return }
-            return try await fleet.adopt(trial.plan.charter, file: request.file)
+            return try await self.editor.adopt(trial.plan.charter, file: request.file)
         }
         let next = ClusterChange(
             (self.change?.id ?? 0) + 1,
             request.title,
             isResumed: false,
-            of: fleet
+            of: self.editor
         )
-        let calledBack = zip(fleet.charter.nodes, trial.plan.charter.nodes).filter {
+        let calledBack = zip(self.cluster.charter.nodes, trial.plan.charter.nodes).filter {
             $0.standing == .joining && !$1.stays
         }.map(\.0.name)
-        try await fleet.adopt(trial.plan.charter, file: request.file)
+        try await self.editor.adopt(trial.plan.charter, file: request.file)
         let parts = trial.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
-        fleet.note("\(request.title): " + NameList.text(parts, max: 4), .node)
+        self.cluster.note("\(request.title): " + NameList.text(parts, max: 4), .node)
         if let change = self.change, change.state == .underWay {
             change.calledBack += calledBack
             return change.add(trial.accounts, title: request.title)
@@ -127,28 +131,31 @@ import Topology
 
     /// Goes on with what the charter says is under way, and begins what was edited of nodes.
     func resume() async {
-        let fleet = self.fleet
-        await fleet.changeTurn.enter()
-        defer { fleet.changeTurn.leave() }
+        await self.cluster.changeTurn.enter()
+        defer { self.cluster.changeTurn.leave() }
         let request = ChangeRequest.file(
-            fleet.file,
-            text: fleet.topologyText,
+            self.cluster.file,
+            text: self.cluster.membership.fileText,
             .edited,
             givesReplicas: true
         )
-        if fleet.charter.isChanging { await self.takeOver() }
-        if fleet.regionNames.contains(where: {
-            fleet.file.region(named: $0) != nil && fleet.charter.isEdited($0, in: fleet.file)
+        if self.cluster.charter.isChanging { await self.takeOver() }
+        if self.cluster.regionNames.contains(where: {
+            self.cluster.file.region(named: $0) != nil
+                && self.cluster.charter.isEdited($0, in: self.cluster.file)
         }) {
             await self.beginEdits(request)
         }
         if self.underWay != nil {
-            fleet.say("  the change continues in the background; to follow it: atoll cluster wait")
+            self.cluster.say(
+                "  the change continues in the background; to follow it: atoll cluster wait"
+            )
         }
-        for mismatch in fleet.charter.mismatches(with: fleet.file) {
-            guard let region = mismatch.region, !fleet.charter.isEdited(region, in: fleet.file)
+        for mismatch in self.cluster.charter.mismatches(with: self.cluster.file) {
+            guard let region = mismatch.region,
+                !self.cluster.charter.isEdited(region, in: self.cluster.file)
             else { continue }
-            fleet.say(
+            self.cluster.say(
                 "  \(mismatch.key): keeping \(mismatch.made) from the last run, although the file "
                     + "specifies \(mismatch.asked); see: atoll cluster plan"
             )
@@ -156,12 +163,12 @@ import Topology
     }
 
     private func takeOver() async {
-        let (fleet, charter) = (self.fleet, self.fleet.charter)
+        let charter = self.cluster.charter
         let moving = charter.nodes.filter { $0.standing == .joining || $0.standing == .leaving }
         var accounts: [RingAccount] = []
         for rank in Set(moving.map(\.rank)).sorted() {
             let region = charter.regions[rank].name
-            let report = await RingReport(of: region, in: fleet, withGroups: true)
+            let report = await RingReport(of: region, in: self.processes, withGroups: true)
             accounts.append(RingAccount(region, report, charter))
         }
         let steps =
@@ -170,20 +177,20 @@ import Topology
             + charter.regions.filter { $0.standing == .new || !$0.awaitedTables.isEmpty }
             .map { "\($0.name) joins" }
         let title = steps.joined(separator: ", ")
-        fleet.note("in progress: " + title, .node)
-        self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: fleet), accounts)
+        self.cluster.note("in progress: " + title, .node)
+        self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor), accounts)
     }
 
     private func beginEdits(_ request: ChangeRequest) async {
-        let trial = await ChangeTrial(request, in: self.fleet)
+        let trial = await ChangeTrial(request, in: self.telemetry)
         do throws(ClusterError) {
             guard trial.plan.refusals.isEmpty else {
-                let path = self.fleet.file.path
+                let path = self.cluster.file.path
                 throw ClusterError("the nodes were not changed", trial.plan.refusals, file: path)
             }
             try await self.begin(request, trial)
         } catch {
-            self.fleet.note(self.fleet.style.yellow("warning: ") + error.message)
+            self.cluster.note(self.cluster.style.yellow("warning: ") + error.message)
         }
     }
 }

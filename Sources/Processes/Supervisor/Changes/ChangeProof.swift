@@ -1,11 +1,20 @@
+import ClusterProcesses
 import CommandKit
+import ControlAPI
+import ControlServer
+import FaultModel
+import Faults
 import JSON
 import Primitives
+import Telemetry
 import Topology
 
 /// Measures that a cluster is what a change has made it, and that nothing was lost on the way.
 @MainLoop struct ChangeProof {
-    let fleet: Supervisor
+    let faults: FaultController
+    private var telemetry: Telemetry { self.faults.telemetry }
+    private var processes: Processes { self.faults.processes }
+    private var cluster: ClusterContext { self.faults.cluster }
 
     /// What is written while the regions are compared may take so long to arrive.
     private static let patience: Nanoseconds = .seconds(20)
@@ -13,7 +22,7 @@ import Topology
     /// Of the regions in which replicas have moved: all lie and are led where the ring wants.
     func balance(_ account: RingAccount) -> [Measurement] {
         let report = account.last
-        let nodes = self.fleet.members.filter { $0.region == account.region }
+        let nodes = self.processes.members.filter { $0.region == account.region }
         func span(_ counts: [Int]) -> String {
             guard let least = counts.min(), let most = counts.max() else { return "unknown" }
             return (least == most ? "\(least)" : "\(least) to \(most)") + " per node"
@@ -26,7 +35,7 @@ import Topology
                 after: span(nodes.compactMap { report.member($0.index)?.replicas })
                     + (report.isAtRest ? ", balanced" : ", still rebalancing"),
                 expected: "balanced according to the hash ring",
-                isAsExpected: report.isAtRest
+                ok: report.isAtRest
             ),
             Measurement(
                 "leaders in \(account.region)",
@@ -35,22 +44,24 @@ import Topology
                     + (report.misled == 0 ? "" : ", \(report.misled) not on the preferred node")
                     + (silent.isEmpty ? "" : "; no response from " + NameList.text(silent, max: 3)),
                 expected: "each on its preferred node",
-                isAsExpected: report.misled == 0 && silent.isEmpty
+                ok: report.misled == 0 && silent.isEmpty
             ),
         ]
     }
 
     /// Every copy is whole, and the regions hold the same.
     func data() async -> [Measurement] {
-        let left = await self.fleet.copies.leftovers(withLate: true, self.fleet.renewal)
-        let absent = self.fleet.members.filter { !$0.answers }.map { "\($0.name) does not respond" }
+        let left = await self.telemetry.copies.leftovers(withLate: true, self.cluster.renewal)
+        let absent = self.processes.members.filter { !$0.answers }.map {
+            "\($0.name) does not respond"
+        }
         let lacks = left + absent
-        let request = ComparisonRequest(regions: Set(self.fleet.regionNames), wait: Self.patience)
-        let report = await self.fleet.compare(request).body
+        let request = ComparisonRequest(regions: Set(self.cluster.regionNames), wait: Self.patience)
+        let report = await self.telemetry.compare(request).body
         let tables = Figures.count(report.list("tables").count, "table")
         let isEqual = report["equal"]?.bool == true
         let same =
-            self.fleet.regionNames.count == 1
+            self.cluster.regionNames.count == 1
             ? "every partition responds" : "all regions have the same data"
         return [
             Measurement(
@@ -58,25 +69,26 @@ import Topology
                 before: "",
                 after: lacks.isEmpty ? "all in sync" : NameList.text(lacks, max: 3),
                 expected: "all in sync",
-                isAsExpected: lacks.isEmpty
+                ok: lacks.isEmpty
             ),
             Measurement(
                 "atoll diff",
                 before: "",
                 after: "\(tables): " + (isEqual ? same : report["result"]?.string ?? "no answer"),
                 expected: same,
-                isAsExpected: isEqual
+                ok: isEqual
             ),
         ]
     }
 
     /// Probes a sample of the links and reads the clocks that differ from those of `former`.
     func linksAndClocks(since former: Topology) async -> [Measurement] {
-        let fleet = self.fleet
-        await fleet.changeTurn.enter()
-        defer { fleet.changeTurn.leave() }
-        let now = fleet.topology
-        let nodes = former.nodes.map { Int($0.id.index) }.filter { !fleet.nodes[$0].isGone }
+        await self.cluster.changeTurn.enter()
+        defer { self.cluster.changeTurn.leave() }
+        let now = self.cluster.topology
+        let nodes = former.nodes.map { Int($0.id.index) }.filter {
+            !self.processes.nodes[$0].isGone
+        }
         func id(_ index: Int) -> NodeID { NodeID(UInt16(index)) }
         var links: [DirectedLink] = []
         for source in nodes {
@@ -89,19 +101,23 @@ import Topology
         }
         var set = nodes.filter { now.node(id($0)).clock != former.node(id($0)).clock }
         let silent = Set(links.flatMap { [$0.source, $0.target] } + set).filter {
-            !fleet.nodes[$0].answers
+            !self.processes.nodes[$0].answers
         }
         links.removeAll { silent.contains($0.source) || silent.contains($0.target) }
         set.removeAll(where: silent.contains)
-        let prober = fleet.scheduler.prober
-        let linkProbe = Probe("links") { [links] in await fleet.verify(fleet.sample(of: links)) }
+        let prober = self.faults.scheduler.prober
+        let linkProbe = Probe("links") { [links] in
+            await self.faults.probes.verify(self.faults.probes.sample(of: links))
+        }
         var measurements = links.isEmpty ? [] : await prober.measure(linkProbe, of: nil)
         if !silent.isEmpty {
-            let names = NameList.text(silent.sorted().map { fleet.nodes[$0].name }, max: 3)
+            let names = NameList.text(silent.sorted().map { self.processes.nodes[$0].name }, max: 3)
             measurements.append(Self.unproved("links and clocks", "no response from \(names)"))
         }
         guard !set.isEmpty else { return measurements }
-        let clockProbe = Probe("clocks") { [set] in await fleet.verifyClocks(set, former: nil) }
+        let clockProbe = Probe("clocks") { [set] in
+            await self.faults.probes.verifyClocks(set, former: nil)
+        }
         return measurements + (await prober.measure(clockProbe, of: nil))
     }
 
@@ -111,7 +127,7 @@ import Topology
             before: "",
             after: reason,
             expected: "as in the topology file",
-            isAsExpected: false
+            ok: false
         )
     }
 }

@@ -1,5 +1,7 @@
+import ClusterProcesses
 import CommandKit
 import JSON
+import Telemetry
 import Topology
 
 /// What somebody wants changed about a cluster that runs: the body of `POST /v1/change` and of
@@ -60,18 +62,29 @@ enum ChangeRequest {
         if case .file(let wish, let text, _, _) = self { (wish, text) } else { nil }
     }
 
-    @MainLoop func plan(for fleet: Supervisor) -> TopologyPlan {
+    @MainLoop func plan(for telemetry: Telemetry) -> TopologyPlan {
         switch self {
         case .add(let count, let region, let zone):
-            TopologyPlan(adding: count, to: region, zone: zone, fleet.topology, fleet.charter)
+            TopologyPlan(
+                adding: count,
+                to: region,
+                zone: zone,
+                telemetry.cluster.topology,
+                telemetry.cluster.charter
+            )
         case .remove(let node, let isReplaced):
-            TopologyPlan(removing: node, isReplaced: isReplaced, fleet.topology, fleet.charter)
+            TopologyPlan(
+                removing: node,
+                isReplaced: isReplaced,
+                telemetry.cluster.topology,
+                telemetry.cluster.charter
+            )
         case .file(let wish, _, let scope, let givesReplicas):
             TopologyPlan(
                 wish,
-                fleet.charter,
-                running: fleet.file,
-                Holdings(fleet.changes.census),
+                telemetry.cluster.charter,
+                running: telemetry.cluster.file,
+                Holdings(telemetry.changes.census),
                 nodes: scope,
                 givesReplicas: givesReplicas
             )

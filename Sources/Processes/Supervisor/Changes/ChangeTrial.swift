@@ -1,5 +1,8 @@
+import ClusterFiles
+import ClusterProcesses
 import CommandKit
 import JSON
+import Telemetry
 import Topology
 
 /// A plan, held against the cluster as it is now: what would move, and what stands in the way.
@@ -7,15 +10,17 @@ import Topology
     private(set) var plan: TopologyPlan
     /// Of the regions whose nodes change.
     private(set) var accounts: [RingAccount] = []
-    private let fleet: Supervisor
+    private let telemetry: Telemetry
+    private var processes: Processes { self.telemetry.processes }
+    private var cluster: ClusterContext { self.telemetry.cluster }
     private let file: Topology
 
     /// The caller holds the turnstile of the faults, so that the charter stays as it is.
-    init(_ request: ChangeRequest, in fleet: Supervisor) async {
-        await fleet.changes.look()
-        self.fleet = fleet
-        self.file = request.file?.topology ?? fleet.file
-        self.plan = request.plan(for: fleet)
+    init(_ request: ChangeRequest, in telemetry: Telemetry) async {
+        await telemetry.changes.look()
+        self.telemetry = telemetry
+        self.file = request.file?.topology ?? telemetry.cluster.file
+        self.plan = request.plan(for: telemetry)
         guard self.plan.refusals.isEmpty else { return }
         self.checkPrograms()
         await self.lookAtRings()
@@ -28,8 +33,8 @@ import Topology
     }
 
     private mutating func checkPrograms() {
-        let programs = self.fleet.programs
-        let missing = self.fleet.members.compactMap { node in
+        let programs = self.processes.programs
+        let missing = self.processes.members.compactMap { node in
             programs.program(of: node.name).missingFeature(for: self.file).map {
                 (node: node.name, feature: $0.name)
             }
@@ -43,10 +48,10 @@ import Topology
     }
 
     private mutating func lookAtRings() async {
-        let (now, next) = (self.fleet.charter, self.plan.charter)
-        for region in self.fleet.regionNames
+        let (now, next) = (self.cluster.charter, self.plan.charter)
+        for region in self.cluster.regionNames
         where next.rank(of: region) != nil && now.nodes(of: region) != next.nodes(of: region) {
-            let report = await RingReport(of: region, in: self.fleet, withGroups: true)
+            let report = await RingReport(of: region, in: self.processes, withGroups: true)
             var account = RingAccount(region, report, now)
             account.aim(at: next)
             self.accounts.append(account)
@@ -64,22 +69,21 @@ import Topology
 
     /// Those of a region's catalog; when nobody can say, all who may be.
     private func voters(of region: String, _ report: RingReport) -> [NodeProcess] {
-        let nodes = self.fleet.members.filter { $0.region == region }
+        let nodes = self.processes.members.filter { $0.region == region }
         let known = nodes.filter { report.member($0.index)?.votes == true }
         guard known.isEmpty else { return known }
-        return nodes.filter { self.fleet.standing(of: $0) != .joining }
+        return nodes.filter { self.cluster.standing(of: $0) != .joining }
     }
 
     private mutating func checkPorts() async {
-        let fleet = self.fleet
-        let hasNewNodes = self.plan.charter.nodes.count > fleet.nodes.count
+        let hasNewNodes = self.plan.charter.nodes.count > self.processes.nodes.count
         guard hasNewNodes || self.file.regions.contains(where: { $0.dax != nil }) else { return }
         let topology = self.file.numbered(by: self.plan.charter)
         do throws(ClusterError) {
-            let own = Set(fleet.ports.all(fleet.topology).map(\.port))
-            let ports = try ClusterPorts.checked(topology, offset: fleet.options.portOffset)
+            let own = Set(self.cluster.ports.all(self.cluster.topology).map(\.port))
+            let ports = try ClusterPorts.checked(topology, offset: self.cluster.options.portOffset)
             let new = ports.all(topology).filter { !own.contains($0.port) }
-            if let taken = await PortCheck(on: fleet.loop).taken(new).first {
+            if let taken = await PortCheck(on: self.cluster.loop).taken(new).first {
                 self.refuse(
                     taken.text,
                     wayOut: "Stop that process; or start the cluster with another --port-offset."
@@ -88,7 +92,7 @@ import Topology
         } catch {
             self.refuse(error.message, wayOut: error.hint)
         }
-        if hasNewNodes, let node = fleet.briefing.mistaken.first {
+        if hasNewNodes, let node = self.processes.briefing.mistaken.first {
             self.refuse(
                 "\(node.name) has outdated membership: it lists removed nodes whose ports the new "
                     + "nodes would reuse",
@@ -98,12 +102,11 @@ import Topology
     }
 
     private mutating func checkRegions() async {
-        let fleet = self.fleet
-        let (now, next) = (fleet.charter, self.plan.charter)
+        let (now, next) = (self.cluster.charter, self.plan.charter)
         let leaving = zip(now.regions, next.regions).filter {
             $0.standing != $1.standing && $1.standing != .settled
         }.map(\.0.name)
-        if fleet.options.recording != nil,
+        if self.cluster.options.recording != nil,
             !leaving.isEmpty || next.regions.count > now.regions.count
         {
             self.refuse(
@@ -112,8 +115,8 @@ import Topology
             )
         }
         for region in leaving {
-            for table in fleet.changes.census.tableNames(in: region) {
-                let questions = RegionQuestions(fleet: fleet)
+            for table in self.telemetry.changes.census.tableNames(in: region) {
+                let questions = self.processes.regionQuestions
                 guard let isProtected = await questions.isProtected(table, in: region) else {
                     self.refuse(
                         "cannot check deletion protection of table \(table): \(region) does not "

@@ -1,8 +1,13 @@
+import ClusterProcesses
+import ClusterReports
 import CommandKit
+import ControlAPI
 import Dashboard
 import EventLoop
+import Faults
 import JSON
 import Primitives
+import Telemetry
 import Topology
 
 /// One change of a cluster: goes on until nothing in the charter joins or leaves any more, and then
@@ -24,7 +29,11 @@ import Topology
     let id: Int
     private(set) var title: String
     private(set) var state = State.underWay
-    private unowned let fleet: Supervisor
+    private let editor: MembershipEditor
+    private var faults: FaultController { self.editor.faults }
+    private var telemetry: Telemetry { self.editor.telemetry }
+    private var processes: Processes { self.editor.processes }
+    private var cluster: ClusterContext { self.editor.cluster }
     /// The cluster before it.
     private let former: Topology
     private var accounts: [RingAccount] = []
@@ -48,13 +57,13 @@ import Topology
     private static let intervalMilliseconds: UInt64 = 100
     private static let obstaclePatience: Nanoseconds = .seconds(3)
 
-    init(_ id: Int, _ title: String, isResumed: Bool, of fleet: Supervisor) {
+    init(_ id: Int, _ title: String, isResumed: Bool, of editor: MembershipEditor) {
         self.id = id
         self.title = title
         self.isResumed = isResumed
-        self.fleet = fleet
-        self.former = fleet.topology
-        self.beganAt = fleet.loop.now
+        self.editor = editor
+        self.former = editor.cluster.topology
+        self.beganAt = editor.cluster.loop.now
     }
 
     var isOver: Bool { self.state != .underWay && self.state != .proving }
@@ -66,51 +75,49 @@ import Topology
         self.accounts += accounts.filter { new in
             !self.accounts.contains { $0.region == new.region }
         }
-        for place in self.accounts.indices { self.accounts[place].aim(at: self.fleet.charter) }
-        self.movesData = self.movesData || self.fleet.charter.isChanging
+        for place in self.accounts.indices { self.accounts[place].aim(at: self.cluster.charter) }
+        self.movesData = self.movesData || self.cluster.charter.isChanging
         if let title { self.title += "; " + title }
     }
 
     func run() async {
-        let fleet = self.fleet
-        let newcomers = Newcomers(of: fleet)
-        let standstill = Standstill(of: fleet)
-        let nodes = NodeMoves(of: fleet, newcomers, standstill)
-        let regions = RegionMoves(fleet: fleet, newcomers: newcomers, standstill: standstill)
-        while !fleet.isStopping {
+        let newcomers = Newcomers(of: self.faults)
+        let standstill = Standstill(of: self.cluster)
+        let nodes = NodeMoves(of: self.editor, newcomers, standstill)
+        let regions = RegionMoves(editor: self.editor, newcomers: newcomers, standstill: standstill)
+        while !self.cluster.isStopping {
             let round = await self.step(nodes, regions)
             for failure in round.failures where !self.failures.contains(failure) {
                 self.failures.append(failure)
-                fleet.note(fleet.style.red(failure), .node)
+                self.cluster.note(self.cluster.style.red(failure), .node)
             }
             self.note(round.obstacles)
             self.round = round
-            if round.isOver, !fleet.charter.isChanging { return await self.prove() }
-            await fleet.loop.sleep(milliseconds: Self.intervalMilliseconds)
+            if round.isOver, !self.cluster.charter.isChanging { return await self.prove() }
+            await self.cluster.loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
     }
 
     /// Tells of those that have lasted; an election passes by itself, and is nobody's business.
     private func note(_ obstacles: [String]) {
-        let now = self.fleet.loop.now
+        let now = self.cluster.loop.now
         let since = obstacles.map { self.obstaclesSince[$0] ?? now }
         self.obstaclesSince = Dictionary(zip(obstacles, since)) { $1 }
         let lasting = zip(obstacles, since).filter { now - $1 > Self.obstaclePatience }.map(\.0)
         for obstacle in lasting where !self.obstacles.contains(obstacle) {
-            self.fleet.say("\(self.title): waiting for \(obstacle)")
+            self.cluster.say("\(self.title): waiting for \(obstacle)")
         }
         self.obstacles = lasting
     }
 
     private func step(_ nodes: NodeMoves, _ regions: RegionMoves) async -> ChangeRound {
-        let fleet = self.fleet
         var round = ChangeRound()
-        await fleet.refreshReadiness()
-        self.accounts.removeAll { fleet.charter.rank(of: $0.region) == nil }
+        await self.processes.refreshReadiness()
+        self.accounts.removeAll { self.cluster.charter.rank(of: $0.region) == nil }
         do throws(ClusterError) {
             for place in self.accounts.indices {
-                let version = fleet.charter.version
-                let report = await RingReport(of: self.accounts[place].region, in: fleet)
+                let version = self.cluster.charter.version
+                let report = await RingReport(of: self.accounts[place].region, in: self.processes)
                 self.accounts[place].take(report)
                 try await nodes.step(self.accounts[place], report, version: version, into: &round)
             }
@@ -118,35 +125,34 @@ import Topology
         } catch {
             round.obstacles.append("\(error.message). \(error.hint)")
         }
-        if fleet.briefing.isGatewayBehind { round.progress.append("updating the gateway") }
+        if self.processes.briefing.isGatewayBehind { round.progress.append("updating the gateway") }
         return round
     }
 
     private func prove() async {
-        let fleet = self.fleet
         self.state = .proving
-        let proof = ChangeProof(fleet: fleet)
-        await fleet.changes.look()
+        let proof = ChangeProof(faults: self.faults)
+        await self.telemetry.changes.look()
         self.lastNodes = self.nodes
         var measurements = self.accounts.flatMap(proof.balance)
         if self.movesData { measurements += await proof.data() }
         measurements += await proof.linksAndClocks(since: self.former)
-        guard !fleet.isStopping else { return }
+        guard !self.cluster.isStopping else { return }
         self.proof = measurements
-        self.endedAt = fleet.loop.now
-        let isProved = measurements.allSatisfy(\.isAsExpected)
+        self.endedAt = self.cluster.loop.now
+        let isProved = measurements.allSatisfy(\.ok)
         self.state = !self.failures.isEmpty ? .failed : isProved ? .done : .unproved
         let text =
             "\(self.title): "
             + ChangeView(json: self.json, style: TextStyle(isColored: false)).outcome
-        fleet.note(text, .node)
-        await fleet.remark("note", text)
+        self.cluster.note(text, .node)
+        await self.processes.remark("note", text)
     }
 
     // MARK: Telling
 
     var json: JSONValue {
-        let elapsed = (self.endedAt ?? self.fleet.loop.now) - self.beganAt
+        let elapsed = (self.endedAt ?? self.cluster.loop.now) - self.beganAt
         return [
             "id": .integer(self.id), "title": .string(self.title),
             "state": .string(self.state.rawValue), "resumed": .bool(self.isResumed),
@@ -156,13 +162,13 @@ import Topology
             "failures": .array(self.failures.map { .string($0) }),
             "calledBack": .array(self.calledBack.map { .string($0) }),
             "moves": .array(self.accounts.map(\.json)), "nodes": self.lastNodes ?? self.nodes,
-            "proof": .array(self.proof.map(\.json)),
+            "proof": .array(self.proof.map(JSONValue.init(encoding:))),
         ]
     }
 
     private var nodes: JSONValue {
         let rows = self.accounts.flatMap { account in
-            self.fleet.nodes.filter { node in
+            self.processes.nodes.filter { node in
                 let wasThere =
                     node.index < self.former.nodes.count && !self.former.nodes[node.index].isGone
                 return node.region == account.region && (wasThere || !node.isGone)
@@ -170,8 +176,8 @@ import Topology
                 let leads = node.isGone ? nil : account.last.leads(of: node.index)
                 let replicas = account.last.member(node.index)?.replicas
                 return [
-                    "name": .string(self.fleet.charter.nodes[node.index].name),
-                    "standing": .string(self.fleet.standing(of: node).rawValue),
+                    "name": .string(self.cluster.charter.nodes[node.index].name),
+                    "standing": .string(self.cluster.standing(of: node).rawValue),
                     "before": account.replicasBefore(of: node.index).map { .integer($0) } ?? .null,
                     "replicas": node.isGone ? .null : replicas.map { .integer($0) } ?? .null,
                     "leads": leads.map { .integer($0) } ?? .null,

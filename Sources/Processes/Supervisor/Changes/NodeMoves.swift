@@ -1,3 +1,4 @@
+import ClusterProcesses
 import CommandKit
 import Dashboard
 import EventLoop
@@ -12,7 +13,9 @@ import Topology
 /// Replicas are moved by the region's catalog. This only starts and ends processes when it is time,
 /// and enters that in the charter.
 @MainLoop final class NodeMoves {
-    private unowned let fleet: Supervisor
+    private let editor: MembershipEditor
+    private var processes: Processes { self.editor.processes }
+    private var cluster: ClusterContext { self.editor.cluster }
     private let newcomers: Newcomers
     private let standstill: Standstill
     /// By id, when no group was first seen to count on a node.
@@ -29,8 +32,8 @@ import Topology
     /// A node that is not heard for longer is cut off, and no leader will return to it.
     private static let stallPatience: Nanoseconds = .seconds(3)
 
-    init(of fleet: Supervisor, _ newcomers: Newcomers, _ standstill: Standstill) {
-        self.fleet = fleet
+    init(of editor: MembershipEditor, _ newcomers: Newcomers, _ standstill: Standstill) {
+        self.editor = editor
         self.newcomers = newcomers
         self.standstill = standstill
     }
@@ -43,10 +46,10 @@ import Topology
         into round: inout ChangeRound
     ) async throws(ClusterError) {
         let region = account.region
-        let nodes = self.fleet.members.filter { $0.region == region }
-        let joining = nodes.filter { self.fleet.standing(of: $0) == .joining }
-        let leaving = nodes.filter { self.fleet.standing(of: $0) == .leaving }
-        let isCurrent = report.hasAdopted(version) && version == self.fleet.charter.version
+        let nodes = self.processes.members.filter { $0.region == region }
+        let joining = nodes.filter { self.cluster.standing(of: $0) == .joining }
+        let leaving = nodes.filter { self.cluster.standing(of: $0) == .leaving }
+        let isCurrent = report.hasAdopted(version) && version == self.cluster.charter.version
         var settled: [String] = []
         for node in joining {
             let phase = report.member(node.index)?.phase
@@ -54,7 +57,7 @@ import Topology
             let isHeard =
                 report.answers[node.index] != nil && (phase != "joining" || !report.hasLeader)
             if let reason = await self.newcomers.keep(node, isHeard: isHeard) {
-                try await self.fleet.amendCharter { $0.abandon(node.name) }
+                try await self.editor.amendCharter { $0.abandon(node.name) }
                 round.failures.append("\(node.name) failed to join: \(reason)")
                 round.progress.append("\(region): rolling back")
                 return
@@ -64,7 +67,7 @@ import Topology
             }
         }
         if !settled.isEmpty, settled.count == joining.count {
-            try await self.fleet.amendCharter { charter in
+            try await self.editor.amendCharter { charter in
                 guard charter.version == version else { return }
                 for name in settled { charter.set(name, .member) }
             }
@@ -85,7 +88,7 @@ import Topology
     }
 
     private func mayStop(_ node: NodeProcess, _ report: RingReport) -> Bool {
-        let now = self.fleet.loop.now
+        let now = self.cluster.loop.now
         let isDrained = report.member(node.index)?.phase == "drained"
         self.drainedAt[node.index] = isDrained ? self.drainedAt[node.index] ?? now : nil
         guard let since = self.drainedAt[node.index] else { return false }
@@ -94,19 +97,21 @@ import Topology
     }
 
     private func dismiss(_ node: NodeProcess, version: UInt64) async throws(ClusterError) {
-        let (fleet, name) = (self.fleet, node.name)
+        let name = node.name
         if node.answers {
             // What it has not answered by then, it never will.
-            _ = await GatewayDrain(node: name, fleet: fleet).begin(forMilliseconds: 10_000)
+            _ = await GatewayDrain(node: name, processes: self.processes).begin(
+                forMilliseconds: 10_000
+            )
         }
-        try await fleet.dismiss([node]) { if $0.version == version { $0.set(name, .gone) } }
-        if node.isGone { fleet.note("\(name) has left the cluster", .node) }
+        try await self.editor.dismiss([node]) { if $0.version == version { $0.set(name, .gone) } }
+        if node.isGone { self.cluster.note("\(name) has left the cluster", .node) }
     }
 
     private func awaitsLeaders(of region: String, _ nodes: [NodeProcess], _ report: RingReport)
         -> Bool
     {
-        let now = self.fleet.loop.now
+        let now = self.cluster.loop.now
         self.restsSince[region] = report.misled == 0 ? nil : self.restsSince[region] ?? now
         self.cutSince[region] = report.isConnected ? nil : self.cutSince[region] ?? now
         guard let since = self.restsSince[region], nodes.allSatisfy(\.answers) else { return false }
@@ -120,12 +125,12 @@ import Topology
         round.progress.append(
             "\(region): \(account.moved) of \(all) replicas moved, \(Figures.bytes(account.bytes))"
         )
-        let nodes = self.fleet.members.filter { $0.region == region }
+        let nodes = self.processes.members.filter { $0.region == region }
         let awaited = report.awaited
         // One that hangs does not answer here; one that is cut off does, and not to the others.
         let silent = nodes.filter { report.answers[$0.index] == nil || awaited.contains($0.name) }
         // A newcomer is started again, or given up, without anybody's help.
-        let absent = silent.filter { self.fleet.standing(of: $0) != .joining }
+        let absent = silent.filter { self.cluster.standing(of: $0) != .joining }
         if !report.hasLeader, !absent.isEmpty {
             round.obstacles.append(
                 "a catalog leader in \(region); bring back "
@@ -133,7 +138,7 @@ import Topology
             )
         }
         for node in absent
-        where awaited.contains(node.name) && self.fleet.standing(of: node) == .member {
+        where awaited.contains(node.name) && self.cluster.standing(of: node) == .member {
             round.obstacles.append(
                 "\(node.name), which does not respond; bring it back: atoll heal --all; or "
                     + "replace it: atoll node replace \(node.name)"

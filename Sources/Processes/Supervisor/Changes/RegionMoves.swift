@@ -1,7 +1,11 @@
+import ClusterFiles
+import ClusterProcesses
 import CommandKit
 import Dashboard
+import Faults
 import HTTPClient
 import JSON
+import Telemetry
 import Topology
 
 /// Takes the regions that join or leave to the end of their way.
@@ -9,13 +13,17 @@ import Topology
 /// Replicas of tables come and go by UpdateTable, as for any client: so a region that leaves hands
 /// over all that was written to it.
 @MainLoop struct RegionMoves {
-    let fleet: Supervisor
+    let editor: MembershipEditor
+    private var faults: FaultController { self.editor.faults }
+    private var telemetry: Telemetry { self.editor.telemetry }
+    private var processes: Processes { self.editor.processes }
+    private var cluster: ClusterContext { self.editor.cluster }
     let newcomers: Newcomers
     let standstill: Standstill
-    private var questions: RegionQuestions { RegionQuestions(fleet: self.fleet) }
+    private var questions: RegionQuestions { self.processes.regionQuestions }
 
     func step(into round: inout ChangeRound) async throws(ClusterError) {
-        for region in self.fleet.charter.regions {
+        for region in self.cluster.charter.regions {
             switch region.standing {
             case .new: try await self.start(region.name, into: &round)
             case .settled: try await self.fill(region, into: &round)
@@ -39,22 +47,22 @@ import Topology
     // MARK: Joining
 
     private func start(_ region: String, into round: inout ChangeRound) async throws(ClusterError) {
-        let nodes = self.fleet.members.filter { $0.region == region }
+        let nodes = self.processes.members.filter { $0.region == region }
         let ready = nodes.count { $0.condition == .ready }
         round.progress.append("\(region): \(ready) of \(nodes.count) nodes are ready")
         guard ready < nodes.count else {
-            return try await self.fleet.amendCharter { $0.settle(region) }
+            return try await self.editor.amendCharter { $0.settle(region) }
         }
         for node in nodes {
             guard let reason = await self.newcomers.keep(node, isHeard: node.condition == .ready)
             else { continue }
             round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
             // It may have been given tables by hand meanwhile.
-            await self.fleet.changes.look()
-            guard self.fleet.changes.census.tableNames(in: region).isEmpty else {
-                return try await self.fleet.amendCharter { $0.settle(region) }
+            await self.telemetry.changes.look()
+            guard self.telemetry.changes.census.tableNames(in: region).isEmpty else {
+                return try await self.editor.amendCharter { $0.settle(region) }
             }
-            return try await self.fleet.dismiss(nodes) { $0.retire(region) }
+            return try await self.editor.dismiss(nodes) { $0.retire(region) }
         }
     }
 
@@ -65,8 +73,8 @@ import Topology
         let (name, count) = (region.name, region.awaitedTables.count)
         round.progress.append("\(name): \(Figures.count(count, "table")) left to backfill")
         self.watch(name, "backfilled", left: count, into: &round)
-        await self.fleet.changes.look()
-        let census = self.fleet.changes.census
+        await self.telemetry.changes.look()
+        let census = self.telemetry.changes.census
         var over: [String] = []
         for table in region.awaitedTables {
             guard let donor = self.holder(of: table, besides: name) else {
@@ -96,7 +104,7 @@ import Topology
             }
         }
         guard !over.isEmpty else { return }
-        try await self.fleet.amendCharter { charter in
+        try await self.editor.amendCharter { charter in
             for table in over { charter.stopAwaiting(table, in: name) }
         }
     }
@@ -108,7 +116,7 @@ import Topology
         round.progress.append(
             "\(region): \(Figures.count(tables.count, "replica")) left to drain"
         )
-        guard self.fleet.changes.census.isPresent(region) else {
+        guard self.telemetry.changes.census.isPresent(region) else {
             return round.obstacles.append("\(region), where no node responds: atoll heal --all")
         }
         guard !tables.isEmpty else { return try await self.dismiss(region) }
@@ -118,7 +126,7 @@ import Topology
             guard let own = await self.questions.describe(table, in: region),
                 own["TableStatus"] != "DELETING"
             else { continue }
-            let links = self.fleet.changes.census.account(region)?.tables[table]?.regions ?? [:]
+            let links = self.telemetry.changes.census.account(region)?.tables[table]?.regions ?? [:]
             guard let heir = self.holder(of: table, besides: region, among: Array(links.keys))
             else {
                 round.obstacles.append(
@@ -129,7 +137,7 @@ import Topology
             }
             guard await self.questions.replica(of: table, in: region, by: heir) == "ACTIVE",
                 // It may have been put back into the file while these questions were asked.
-                self.fleet.charter.regions.contains(where: {
+                self.cluster.charter.regions.contains(where: {
                     $0.name == region && $0.standing == .leaving
                 }),
                 let refusal = await self.questions.update(table, "Delete", region, by: heir)
@@ -140,8 +148,8 @@ import Topology
 
     /// The tables that a region has, or that others count it in for.
     private func tables(binding region: String) async -> [String] {
-        await self.fleet.changes.look()
-        let tables = self.fleet.changes.census.accounts.flatMap { account in
+        await self.telemetry.changes.look()
+        let tables = self.telemetry.changes.census.accounts.flatMap { account in
             account.tables.filter {
                 account.name == region || $1.regions[region] != nil || $1.voters.contains(region)
             }.keys
@@ -150,31 +158,31 @@ import Topology
     }
 
     private func dismiss(_ region: String) async throws(ClusterError) {
-        let fleet = self.fleet
-        guard let rank = fleet.charter.rank(of: region) else { return }
+        guard let rank = self.cluster.charter.rank(of: region) else { return }
         // Nobody must make a table there between the last look and its end.
         let refusal: JSONValue = ["region": .string(region), "refuse": true]
-        _ = await fleet.http.send(
-            .init("POST", "/_atoll/endpoint", port: fleet.ports.gateway, body: refusal)
+        _ = await self.cluster.http.send(
+            .init("POST", "/_atoll/endpoint", port: self.cluster.ports.gateway, body: refusal)
         )
         if await self.tables(binding: region).isEmpty {
-            try await fleet.dismiss(fleet.members.filter { $0.region == region }) { charter in
+            try await self.editor.dismiss(self.processes.members.filter { $0.region == region }) {
+                charter in
                 if charter.regions[rank].standing == .leaving { charter.retire(region) }
             }
         }
-        guard !fleet.charter.regions[rank].isGone else {
-            return fleet.note("\(region) has left the cluster", .node)
+        guard !self.cluster.charter.regions[rank].isGone else {
+            return self.cluster.note("\(region) has left the cluster", .node)
         }
-        await fleet.settings.sendAll(toNodes: [], endpoints: [rank])
+        await self.faults.settings.sendAll(toNodes: [], endpoints: [rank])
     }
 
     /// A region that stays, answers, and has all of a table.
     private func holder(of table: String, besides region: String, among: [String]? = nil) -> String?
     {
-        self.fleet.charter.regions.first { other in
+        self.cluster.charter.regions.first { other in
             guard other.standing == .settled, other.name != region,
                 among?.contains(other.name) ?? true,
-                let account = self.fleet.changes.census.account(other.name), account.isPresent,
+                let account = self.telemetry.changes.census.account(other.name), account.isPresent,
                 let known = account.tables[table]
             else { return false }
             return known.regions[other.name] != true

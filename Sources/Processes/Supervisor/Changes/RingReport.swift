@@ -1,3 +1,4 @@
+import ClusterProcesses
 import CommandKit
 import HTTPClient
 import JSON
@@ -84,10 +85,10 @@ struct RingReport {
 
 extension RingReport {
     /// Asks the nodes of a region that run.
-    @MainLoop init(of region: String, in fleet: Supervisor, withGroups: Bool = false) async {
-        let nodes = fleet.nodes.filter { $0.region == region && $0.answers }
+    @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
+        let nodes = processes.nodes.filter { $0.region == region && $0.answers }
         let page = "/_atoll/ring" + (withGroups ? "?groups=all" : "")
-        let results = await fleet.http.gather(
+        let results = await processes.cluster.http.gather(
             nodes.map { HTTPClient.Request("GET", page, port: $0.port, timeoutMilliseconds: 1_000) }
         )
         var answers: [Int: JSONValue] = [:]

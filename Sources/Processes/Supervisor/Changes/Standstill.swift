@@ -1,3 +1,4 @@
+import ClusterProcesses
 import CommandKit
 import EventLoop
 import Primitives
@@ -12,17 +13,17 @@ import Topology
         var since: UInt64
     }
 
-    private unowned let fleet: Supervisor
+    private let cluster: ClusterContext
     private var sights: [String: Sight] = [:]
 
     static let patience: Nanoseconds = .seconds(15)
 
-    init(of fleet: Supervisor) { self.fleet = fleet }
+    init(of cluster: ClusterContext) { self.cluster = cluster }
 
     /// Whether the figures that tell how far a part is, and the charter, have long been the same.
     func hasLasted(_ part: String, at figures: [UInt64]) -> Bool {
-        let now = self.fleet.loop.now
-        let marks: [UInt64] = figures + [self.fleet.charter.version]
+        let now = self.cluster.loop.now
+        let marks: [UInt64] = figures + [self.cluster.charter.version]
         guard let sight = self.sights[part], sight.marks == marks else {
             self.sights[part] = Sight(marks: marks, since: now)
             return false

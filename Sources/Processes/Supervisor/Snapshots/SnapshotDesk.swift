@@ -1,5 +1,10 @@
+import ClusterFiles
+import ClusterProcesses
 import CommandKit
+import ControlServer
 import EventLoop
+import FaultModel
+import Faults
 import Glibc
 import JSON
 import Topology
@@ -10,15 +15,17 @@ import Topology
 /// Requests name a folder of ``Replacement/staging`` by its number, so who can only reach the port
 /// can have nothing written or loaded.
 @MainLoop struct SnapshotDesk {
-    let fleet: Supervisor
+    let faults: FaultController
+    let desk: ChangeDesk
+    private var processes: Processes { self.faults.processes }
+    private var cluster: ClusterContext { self.faults.cluster }
 
     private static let stopPatience: UInt64 = 20_000_000_000
 
-    private var replacement: Replacement { Replacement(in: self.fleet.directory) }
+    private var replacement: Replacement { Replacement(in: self.cluster.directory) }
 
     /// `POST /v1/snapshot/save` and `/v1/snapshot/load`: `{"folder": NUMBER}`.
     func answer(_ body: JSONValue, isLoad: Bool) async -> ControlAnswer {
-        let fleet = self.fleet
         let folder = "\(self.replacement.staging)/\(body["folder"]?.int ?? 0)"
         let isStaged = Files.exists(folder + "/" + Arrival.fileName)
         guard Files.isDirectory(folder), isLoad ? isStaged : Files.names(in: folder).isEmpty else {
@@ -29,13 +36,13 @@ import Topology
             )
         }
         // A load ends all faults, also one that is just being proved.
-        if !isLoad { await fleet.changeTurn.enter() }
-        defer { if !isLoad { fleet.changeTurn.leave() } }
-        guard fleet.phase == .ready, !fleet.isStopping else {
+        if !isLoad { await self.cluster.changeTurn.enter() }
+        defer { if !isLoad { self.cluster.changeTurn.leave() } }
+        guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             return .error(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }
         do throws(ClusterError) {
-            try fleet.prepareFiles()
+            try self.cluster.store.prepareFiles()
             return ControlAnswer(200, try isLoad ? self.load(folder) : self.save(into: folder))
         } catch {
             return .error(409, error.message, hint: error.hint)
@@ -55,21 +62,20 @@ import Topology
     ///
     /// The copy is what killing them all at that instant would leave, and they start from that.
     private func save(into folder: String) throws(ClusterError) -> JSONValue {
-        let fleet = self.fleet
-        guard fleet.desk.underWay == nil, !fleet.charter.isChanging else {
+        guard self.desk.underWay == nil, !self.cluster.charter.isChanging else {
             throw ClusterError(
                 "nodes or regions are being added or removed",
                 hint: "Wait: atoll cluster wait"
             )
         }
-        let idle = [fleet.gateway.pid] + fleet.dax.nodes.map(\.pid)
+        let idle = [self.processes.gateway.pid] + self.processes.dax.nodes.map(\.pid)
         let writers = self.children.filter { !idle.contains($0) }
         let running = writers.filter { !ProcessTable.isStopped($0) }
-        let began = fleet.loop.now
+        let began = self.cluster.loop.now
         for pid in running { kill(pid, SIGSTOP) }
         defer {
-            for pid in running where !fleet.nodes.contains(where: { $0.pid == pid && $0.isStopped })
-            {
+            for pid in running
+            where !self.processes.nodes.contains(where: { $0.pid == pid && $0.isStopped }) {
                 kill(pid, SIGCONT)
             }
         }
@@ -77,14 +83,14 @@ import Topology
         let threads = writers.flatMap { Files.names(in: "/proc/\($0)/task") }
         for thread in threads.compactMap({ Int32($0) }) {
             while ProcessTable.isAlive(thread), !ProcessTable.isStopped(thread) {
-                guard fleet.loop.now < began + Self.stopPatience else {
+                guard self.cluster.loop.now < began + Self.stopPatience else {
                     throw ClusterError("thread \(thread) did not pause", hint: "Try again.")
                 }
                 usleep(500)
             }
         }
         do throws(FileError) {
-            try FileTree.copy(fleet.directory.path, into: folder)
+            try FileTree.copy(self.cluster.directory.path, into: folder)
         } catch {
             throw ClusterError(
                 error.description,
@@ -92,11 +98,13 @@ import Topology
             )
         }
         // Those with an end of their own would not be there for long.
-        let endless = fleet.scheduler.faults.filter { $0.schedule.isEndless && $0.ending == nil }
-        let faults = endless.map { active -> JSONValue in
-            ["title": .string(active.fault.title), "request": active.request]
+        let endless = self.faults.scheduler.faults.filter {
+            $0.schedule.isEndless && $0.ending == nil
         }
-        return ["faults": .array(faults), "stoodStillNs": .integer(fleet.loop.now - began)]
+        let faults = endless.map { active -> JSONValue in
+            ["title": .string(active.fault.title), "request": JSONValue(encoding: active.request)]
+        }
+        return ["faults": .array(faults), "stoodStillNs": .integer(self.cluster.loop.now - began)]
     }
 
     // MARK: Loading
@@ -104,14 +112,16 @@ import Topology
     /// A load is a start: this process becomes `atoll up` again, so that nothing in its memory is
     /// of the former data.
     private func load(_ folder: String) throws(ClusterError) -> JSONValue {
-        let fleet = self.fleet
-        let program = try fleet.programs.file(toStart: .own)
+        let program = try self.processes.programs.file(toStart: .own)
         // Where the two say the same, `atoll cluster apply` reads on in the file that people edit.
         let text = try? Files.read(folder + "/" + Replacement.topologyName)
-        let isSame = text != nil && text == (try? Files.read(fleet.file.path))
-        let topology = isSame ? fleet.file.path : self.replacement.topology
-        let words = fleet.options.start.wordsToGoOn(under: topology, as: fleet.options.cluster)
-        let past = fleet.options.recording.flatMap { recording in
+        let isSame = text != nil && text == (try? Files.read(self.cluster.file.path))
+        let topology = isSame ? self.cluster.file.path : self.replacement.topology
+        let words = self.cluster.options.start.wordsToGoOn(
+            under: topology,
+            as: self.cluster.options.cluster
+        )
+        let past = self.cluster.options.recording.flatMap { recording in
             let folder = Files.withoutLinks(recording.path)
             return (1...).lazy.map { "\(folder).\($0)" }.first { !Files.exists($0) }
         }
@@ -121,11 +131,11 @@ import Topology
         } catch {
             throw ClusterError(error)
         }
-        fleet.phase = .starting
-        fleet.saveState()
+        self.cluster.run.phase = .starting
+        self.processes.saveState()
         // Answered before the port closes.
-        fleet.loop.timer(afterNanoseconds: 2_000_000) {
-            if !fleet.isStopping { self.become(program, words, keepingRecordingIn: past) }
+        self.cluster.loop.timer(afterNanoseconds: 2_000_000) {
+            if !self.cluster.isStopping { self.become(program, words, keepingRecordingIn: past) }
         }
         return ["recording": past.map { .string($0) } ?? .null]
     }
@@ -141,18 +151,21 @@ import Topology
         do throws(FileError) {
             try self.replacement.finish()
             // A history cannot go back in time.
-            if let past, let recording = self.fleet.options.recording {
+            if let past, let recording = self.cluster.options.recording {
                 for part in recording.parts {
                     try Files.move(part, to: past + part.dropFirst(recording.folder.count))
                 }
             }
-            self.fleet.options.lock.passOn()
+            self.cluster.options.lock.passOn()
             execv(program, ([program] + words).map { strdup($0) } + [nil])
             throw FileError("run", program)
         } catch {
-            (self.fleet.phase, self.fleet.failure) = (.failed, error.description)
-            self.fleet.saveState()
-            Console().error(error.description, hint: "Start it again: \(self.fleet.state.start)")
+            (self.cluster.run.phase, self.cluster.run.failure) = (.failed, error.description)
+            self.processes.saveState()
+            Console().error(
+                error.description,
+                hint: "Start it again: \(self.processes.state.start)"
+            )
             exit(ExitCode.failed)
         }
     }

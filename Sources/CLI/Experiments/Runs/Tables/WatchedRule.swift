@@ -1,3 +1,4 @@
+import ClusterReports
 import CommandKit
 import EventLoop
 import ExperimentMetrics
@@ -5,7 +6,6 @@ import HTTPClient
 import JSON
 import Primitives
 import Simulation
-import Supervisor
 
 extension RuleWatch {
     /// Watches a real cluster, through the endpoints of its regions.

@@ -1,0 +1,41 @@
+import CommandKit
+import ControlAPI
+import JSON
+
+/// `atoll heal`: heals one fault or all, and waits for wiped nodes to be rebuilt.
+enum HealCommand {
+    static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
+        let id = command.positional(0)
+        guard (id == nil) == command.has("--all") else {
+            throw ClusterError(
+                "heal needs either a fault ID or --all",
+                hint: "atoll faults lists the IDs."
+            )
+        }
+        let client = try ControlClient(for: command)
+        let view = FaultView(console.style, choice: command.choice)
+        let isForPeople = !command.has("--json")
+        let request = HealRequest { $0.id = id }
+        switch try client.attempt(SupervisorAPI.heal, request, timeoutMilliseconds: 180_000) {
+        case .failure(let error):
+            guard let report = try? error.details.decoded(as: HealReport.self) else {
+                throw ClusterError(error.message, hint: error.hint ?? "")
+            }
+            if isForPeople { console.print(view.healed(report, isAll: id == nil)) }
+            if !isForPeople { console.print(error.details) }
+            return ExitCode.failed
+        case .success(var reply):
+            if isForPeople { console.print(view.healed(reply.value, isAll: id == nil)) }
+            var isRebuilt = true
+            // After --all, the supervisor has already waited for the rebuild.
+            if id != nil, let fault = reply.value.healed.first, fault.wipes {
+                let refill = RefillView(client: client, console: console, isShown: isForPeople)
+                var healed = JSONValue(encoding: fault)
+                (isRebuilt, healed["refill"]) = try refill.follow(fault)
+                reply.json["healed"] = [healed]
+            }
+            if !isForPeople { console.print(reply.json) }
+            return isRebuilt ? ExitCode.done : ExitCode.failed
+        }
+    }
+}

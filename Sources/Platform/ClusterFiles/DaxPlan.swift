@@ -1,0 +1,107 @@
+public import JSON
+import Primitives
+public import Topology
+
+/// A DAX cluster as it should be: its nodes, their ports and their settings.
+public struct DaxPlan: Equatable, Sendable {
+    /// Who wants it.
+    public enum Origin: String, Sendable { case topology, api }
+
+    public struct Node: Equatable, Sendable {
+        public var name: String
+        public var region: String
+        public var place: Int
+        public var zone: String
+        public var port: UInt16
+    }
+
+    public let name: String
+    public let region: String
+    public let origin: Origin
+    /// Where every node listens too, so that it outlives any of them.
+    public let port: UInt16
+    /// The gateway's port of its region.
+    public let database: UInt16
+    public let settings: DaxSettings
+    public let nodes: [Node]
+
+    public init(
+        _ name: String,
+        in region: String,
+        from origin: Origin,
+        ports: (discovery: UInt16, database: UInt16),
+        _ settings: DaxSettings,
+        nodes: [(place: Int, zone: String)]
+    ) {
+        (self.name, self.region, self.origin) = (name, region, origin)
+        (self.port, self.database, self.settings) = (ports.discovery, ports.database, settings)
+        self.nodes = nodes.map { place, zone in
+            Node(
+                name: DaxSettings.nodeName(region: region, cluster: name, place: place),
+                region: region,
+                place: place,
+                zone: zone,
+                port: UInt16(clamping: Int(ports.discovery) + 1 + place)
+            )
+        }
+    }
+
+    /// The clusters of a topology; their nodes go to the zones of their region in turn.
+    public static func declared(_ topology: Topology, _ ports: ClusterPorts) -> [DaxPlan] {
+        topology.presentRegions.compactMap { region in
+            guard let settings = region.dax, !region.zones.isEmpty else { return nil }
+            let rank = Int(region.id.rank)
+            return DaxPlan(
+                DaxSettings.clusterName,
+                in: region.name,
+                from: .topology,
+                ports: (ports.dax[rank], ports.regions[rank]),
+                settings,
+                nodes: (0..<settings.nodeCount).map { ($0, region.zones[$0 % region.zones.count]) }
+            )
+        }
+    }
+
+    /// The word that means all its nodes: `us-east-1-dax`.
+    public var label: String { DaxSettings.label(region: self.region, cluster: self.name) }
+
+    /// Every port with what it is for.
+    public var ports: [(port: UInt16, purpose: String)] {
+        [(self.port, "DAX cluster \(self.label)")]
+            + self.nodes.map { ($0.port, "node \($0.name)") }
+    }
+
+    public var json: JSONValue {
+        [
+            "name": .string(self.name), "region": .string(self.region),
+            "origin": .string(self.origin.rawValue), "port": .integer(self.port),
+            "url": .string("dax://127.0.0.1:\(self.port)"),
+            "endpoint": .string("http://127.0.0.1:\(self.port)"),
+            "itemLifetimeNs": .integer(self.settings.itemLifetime),
+            "pageLifetimeNs": .integer(self.settings.pageLifetime),
+            "bytesMax": .integer(self.settings.bytesMax), "nodes": .array(self.nodes.map(\.json)),
+        ]
+    }
+
+    /// What `atoll dax-node` reads.
+    public func configuration(lists: String, isClosedInside: Bool) -> JSONValue {
+        [
+            "cluster": .string(self.name), "region": .string(self.region),
+            "port": .integer(self.port), "database": .integer(self.database),
+            "nodes": .array(self.nodes.map(\.json)),
+            "itemLifetimeNs": .integer(self.settings.itemLifetime),
+            "pageLifetimeNs": .integer(self.settings.pageLifetime),
+            "bytesMax": .integer(self.settings.bytesMax), "lists": .string(lists),
+            "isClosedInside": .bool(isClosedInside),
+        ]
+    }
+}
+
+extension DaxPlan.Node {
+    public var json: JSONValue {
+        [
+            "place": .integer(self.place), "name": .string(self.name), "zone": .string(self.zone),
+            "port": .integer(self.port),
+        ]
+    }
+}

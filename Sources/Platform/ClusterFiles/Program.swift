@@ -1,0 +1,133 @@
+public import CommandKit
+public import EventLoop
+import Glibc
+public import JSON
+public import Primitives
+public import Topology
+
+/// A binary of Atoll, as `atoll version --json` tells it.
+public struct Program: Equatable, Sendable {
+    /// Twelve hexadecimal digits that tell one binary from another.
+    public var build: String
+    public var formats: Formats
+    /// The settings that it supports beyond those that its formats imply.
+    public private(set) var features: [String]
+
+    private static let buildDigits = 12
+    private static let patience: UInt64 = 30_000_000_000
+
+    public static let own = Program(build: Self.ownBuild(), formats: .own, features: ["immediate"])
+
+    public init(build: String, formats: Formats, features: [String] = []) {
+        self.features = features
+        self.build = build
+        self.formats = formats
+    }
+
+    public init?(_ json: JSONValue?) {
+        let numbers = ["oldest", "written", "newest"].compactMap { name in
+            json?["formats"]?[name]?.int.flatMap { UInt16(exactly: $0) }
+        }
+        guard let build = json?["build"]?.string, Self.isBuild(build), numbers.count == 3,
+            numbers == numbers.sorted()
+        else { return nil }
+        self.build = build
+        self.formats = Formats(oldest: numbers[0], written: numbers[1], newest: numbers[2])
+        self.features = json?.texts("features") ?? []
+    }
+
+    /// Builds name folders, and come from outside.
+    static func isBuild(_ text: String) -> Bool {
+        text.utf8.count == self.buildDigits && text.utf8.allSatisfy { isxdigit(Int32($0)) != 0 }
+    }
+
+    public var json: JSONValue {
+        [
+            "build": .string(self.build),
+            "formats": [
+                "oldest": .integer(self.formats.oldest), "written": .integer(self.formats.written),
+                "newest": .integer(self.formats.newest),
+            ],
+        ]
+    }
+
+    /// `build 0ac93b295305 (reads format 10, writes 10)`.
+    public var text: String { "build \(self.build) (\(self.formats.text))" }
+
+    /// The beginning of the id that the linker gave this binary, which `file` and `readelf -n`
+    /// show; without one, of a hash of all its bytes.
+    private static func ownBuild() -> String {
+        var head = [UInt8](repeating: 0, count: 4_096)
+        let file = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)
+        _ = read(file, &head, head.count)
+        close(file)
+        // An ELF note of type NT_GNU_BUILD_ID; notes follow the program headers.
+        let note: [UInt8] = [3, 0, 0, 0, 0x47, 0x4E, 0x55, 0]
+        var id = head.firstRange(of: note).map { Array(head[$0.upperBound...]) } ?? []
+        if id.count < self.buildDigits / 2 {
+            var writer = ByteWriter()
+            writer.u64(XXHash64.hash((try? Files.read("/proc/self/exe")) ?? []))
+            id = writer.bytes
+        }
+        return id.prefix(self.buildDigits / 2)
+            .map { String(String(0x100 + Int($0), radix: 16).dropFirst()) }.joined()
+    }
+
+    /// Runs a file and asks what it is; its answer is kept beside it for a moment.
+    ///
+    /// - Throws: why it is no Atoll that a cluster can take, as the end of a sentence.
+    @MainLoop public static func ask(_ path: String, on loop: EventLoop) async throws(ClusterError)
+        -> Program
+    {
+        let answer = "\(path).\(getpid()).\(loop.now)"
+        let output = open(answer, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        guard output >= 0 else {
+            throw ClusterError(FileError("write", answer))
+        }
+        defer {
+            close(output)
+            unlink(answer)
+        }
+        var end: (status: Int64, signal: Int32)?
+        let command = ChildProcess.Command(path, ["version", "--json"], output: output)
+        guard let child = try? loop.spawn(command, onExit: { end = ($0, $1) }) else {
+            throw ClusterError("it cannot be started on this machine", hint: "")
+        }
+        child.closeInput()
+        let deadline = loop.now + self.patience
+        while end == nil {
+            if loop.now > deadline || Files.size(answer) > 1 << 20 { child.killWithDescendants() }
+            await loop.sleep(milliseconds: 5)
+        }
+        let json = try? JSONValue(parsing: Files.tail(answer, limit: 4_096))
+        if end?.status == 0, end?.signal == 0, let program = Program(json) { return program }
+        throw ClusterError(
+            json?["version"]?.string != nil
+                ? "this version of Atoll does not support rolling upgrades"
+                : "it does not respond to \"version --json\" as Atoll does",
+            hint: ""
+        )
+    }
+}
+
+extension Program {
+    /// A feature that the topology uses and this binary lacks, and how to do without it.
+    public func missingFeature(for topology: Topology) -> (name: String, hint: String)? {
+        if topology.tables.capacity != nil, self.formats.newest < Formats.capacityAndTraces {
+            let hint = "Remove 'capacity' from the topology, then run: atoll cluster apply"
+            return ("throttling", hint)
+        }
+        guard topology.needsImmediateSupport, !self.features.contains("immediate") else {
+            return nil
+        }
+        let hint = "Restart the cluster without these topology keys and without --immediate."
+        return ("'immediate' or 'any-region'", hint)
+    }
+}
+
+extension Program {
+    /// The path of the running binary.
+    public static var ownPath: String {
+        linkTarget("/proc/self/exe") ?? Files.absolute(CommandLine.arguments[0])
+    }
+}

@@ -1,0 +1,34 @@
+public import CommandKit
+import Topology
+public import Tracing
+
+extension ParsedCommand {
+    /// What `--traces` and `--trace-share` say; nil without them.
+    public func traces() throws(UsageError) -> TraceSettings? {
+        let example = "For example: --traces http://localhost:4318 --trace-share 10%"
+        guard let address = self.value("--traces") else {
+            guard self.has("--trace-share") else { return nil }
+            throw UsageError("--trace-share requires --traces", hint: example)
+        }
+        guard var settings = TraceSettings(address: address) else {
+            throw UsageError(
+                "--traces \(address) must be an HTTP address on this machine, with a port",
+                hint: example + "; a local collector can forward spans to a remote one."
+            )
+        }
+        guard let share = self.value("--trace-share") else { return settings }
+        guard let millionths = try? Quantity.partsPerMillion(share) else {
+            throw UsageError("--trace-share \(share) must be between 0% and 100%", hint: example)
+        }
+        settings.millionths = millionths
+        return settings
+    }
+}
+
+extension TraceSettings {
+    public var shareText: String { Quantity.text(partsPerMillion: self.millionths) }
+
+    /// For the gateway, which decides what is traced.
+    public var gatewayWords: [String] { self.nodeWords + ["--trace-share", self.shareText] }
+    public var nodeWords: [String] { ["--traces", self.address] }
+}

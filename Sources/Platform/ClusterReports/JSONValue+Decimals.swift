@@ -1,0 +1,16 @@
+public import JSON
+
+extension JSONValue {
+    public static func units(half: UInt64) -> JSONValue { .decimal(half &* 5, places: 1) }
+
+    /// `12.5` for 12,500 with three places; no zeros trail.
+    public static func decimal(_ value: UInt64, places: Int) -> JSONValue {
+        let digits = String(repeating: "0", count: places) + String(value)
+        let whole = digits.dropLast(places).drop { $0 == "0" }
+        var fraction = digits.suffix(places)
+        while fraction.last == "0" { fraction.removeLast() }
+        return .number(
+            (whole.isEmpty ? "0" : String(whole)) + (fraction.isEmpty ? "" : ".\(fraction)")
+        )
+    }
+}

@@ -1,0 +1,74 @@
+public import JSON
+
+/// A stretch of a table's storage keys, from one place up to another.
+///
+/// Places are bytes in hexadecimal, which keeps their order. They mean the same in every region,
+/// however each has cut the table.
+public struct KeySpan: Hashable, Comparable, Sendable {
+    public var from: String
+    public var to: String
+
+    /// Its end lies behind all that is hexadecimal.
+    public static let whole = KeySpan(from: "0000000000000000", to: "g")
+
+    public init(from: String, to: String) {
+        self.from = from
+        self.to = to
+    }
+
+    /// `to` is null at the end of the table.
+    public init(json: JSONValue) {
+        self.init(
+            from: json["from"]?.string ?? Self.whole.from,
+            to: json["to"]?.string ?? Self.whole.to
+        )
+    }
+
+    public static func < (lhs: Self, rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
+
+    /// The token that a place begins with; the last one for the end.
+    public static func token(of place: String) -> UInt64 {
+        UInt64(place.prefix(16), radix: 16) ?? .max
+    }
+
+    public static func place(of token: UInt64) -> String {
+        let digits = String(token, radix: 16)
+        return String(repeating: "0", count: 16 - digits.count) + digits
+    }
+
+    /// What both have; nil when that is nothing.
+    public func shared(with other: KeySpan) -> KeySpan? {
+        let span = KeySpan(from: max(self.from, other.from), to: min(self.to, other.to))
+        return span.from < span.to ? span : nil
+    }
+
+    public func contains(_ other: KeySpan) -> Bool {
+        self.from <= other.from && other.to <= self.to
+    }
+
+    /// What is left of it beside another.
+    public func without(_ other: KeySpan) -> [KeySpan] {
+        [
+            KeySpan(from: self.from, to: min(self.to, other.from)),
+            KeySpan(from: max(self.from, other.to), to: self.to),
+        ].filter { $0.from < $0.to }
+    }
+
+    /// This span cut at places inside it, which are in order.
+    public func cut(at places: [String]) -> [KeySpan] {
+        zip([self.from] + places, places + [self.to]).map(KeySpan.init)
+    }
+
+    /// The same keys in as few spans as can be, in order.
+    public static func joined(_ spans: [KeySpan]) -> [KeySpan] {
+        var joined: [KeySpan] = []
+        for span in spans.sorted() {
+            if let last = joined.last, span.from <= last.to {
+                joined[joined.count - 1].to = max(last.to, span.to)
+            } else {
+                joined.append(span)
+            }
+        }
+        return joined
+    }
+}

@@ -1,0 +1,188 @@
+public import CommandKit
+public import Dashboard
+public import JSON
+
+/// How the three regions of a strong table stand, by what their voters say.
+public struct StrongTable: Sendable {
+    /// Of a region, the worst of its partitions counts.
+    enum State: String, CaseIterable {
+        /// It is the one that stays of a table that is dissolved, and serves without the others.
+        case alone
+        case level
+        case electing
+        /// A partition has no voter that tells: it has no leader in the region, or is being made.
+        case unknown
+        case catchingUp = "catching up"
+        case noQuorum = "no quorum"
+        /// The table is dissolved, and not kept here.
+        case leaving
+        /// Its data were given up; the other two go on without a third.
+        case gone
+
+        init(_ log: JSONValue?) {
+            guard let log, log["over"] != true else {
+                self = log == nil ? .unknown : .alone
+                return
+            }
+            let hasLeader = log["leader"]?.string != nil
+            self =
+                log.list("heard").isEmpty
+                ? .noQuorum : !hasLeader ? .electing : log["level"] == true ? .level : .catchingUp
+        }
+    }
+
+    private let name: String
+    private let voters: [String]
+    private let witness: String?
+    private var gone: Set<String> = []
+    /// By the region that tells, those that it knows to be leaving.
+    private var leaving: [String: Set<String>] = [:]
+    /// By region, what the voter of each partition says.
+    private var logs: [String: [Int: JSONValue]] = [:]
+    private let partitionCount: Int
+
+    /// What a node says of the strong tables of its region.
+    public struct Voice {
+        public var region: String
+        public var catalogVersion: UInt64
+        public var tables: [JSONValue]
+
+        public init(region: String, catalogVersion: UInt64, tables: [JSONValue]) {
+            (self.region, self.catalogVersion, self.tables) = (region, catalogVersion, tables)
+        }
+    }
+
+    /// From the regions of `GET /v1/status`.
+    public static func all(in regions: [JSONValue]) -> [StrongTable] {
+        let voices = regions.flatMap { region in
+            region.list("nodes").compactMap { $0["report"] }.map { node in
+                Voice(
+                    region: region["name"]?.string ?? "",
+                    catalogVersion: node["catalog"]?["version"]?.uint64 ?? 0,
+                    tables: node.list("strongTables")
+                )
+            }
+        }
+        return self.all(by: voices)
+    }
+
+    public static func all(by voices: [Voice]) -> [StrongTable] {
+        let latest = Dictionary(voices.map { ($0.region, $0.catalogVersion) }) { max($0, $1) }
+        var tables: [StrongTable] = []
+        for voice in voices {
+            for told in voice.tables {
+                // A name is free in the region of a witness; a name and three regions are not.
+                var place = tables.firstIndex {
+                    $0.name == told["name"]?.string && $0.voters == told.texts("voters")
+                }
+                if place == nil, voice.catalogVersion == latest[voice.region] {
+                    place = tables.count
+                    tables.append(StrongTable(told))
+                }
+                if let place { tables[place].take(told, of: voice.region) }
+            }
+        }
+        return tables.sorted { $0.name < $1.name }
+    }
+
+    private init(_ told: JSONValue) {
+        self.name = told["name"]?.string ?? ""
+        self.voters = told.texts("voters")
+        self.witness = told["witness"]?.string
+        self.partitionCount = told.list("logs").count
+    }
+
+    private mutating func take(_ told: JSONValue, of region: String) {
+        self.gone.formUnion(told.texts("gone"))
+        self.leaving[region, default: []].formUnion(told.texts("leaving"))
+        for (place, log) in told.list("logs").enumerated() where log != .null {
+            self.logs[region, default: [:]][place] = log
+        }
+    }
+
+    private func state(of region: String) -> State {
+        guard !self.gone.contains(region) else { return .gone }
+        // One that has not heard of it goes on as before; of one that is silent the others tell.
+        let told = self.leaving[region] ?? Set(self.leaving.values.joined())
+        guard !told.contains(region) else { return .leaving }
+        let states = (0..<self.partitionCount).map { State(self.logs[region]?[$0]) }
+        return State.allCases.last(where: states.contains) ?? .unknown
+    }
+
+    /// Whether a replica is known to refuse writes and strong reads.
+    public var isRefusing: Bool {
+        self.voters.contains {
+            $0 != self.witness && [.noQuorum, .catchingUp].contains(self.state(of: $0))
+        }
+    }
+
+    /// The logs of a region, unless one of them does not tell or is shared no more.
+    private func sharedLogs(of region: String) -> [Int: JSONValue]? {
+        let logs = (self.logs[region] ?? [:]).filter { $1["over"] != true }
+        return logs.count == self.partitionCount ? logs : nil
+    }
+
+    private func logsLed(by region: String) -> Int? {
+        self.sharedLogs(of: region)?.values.count {
+            $0["leader"]?.string == region && !$0.list("heard").isEmpty
+        }
+    }
+
+    /// For a film of these regions.
+    public func figures(_ regions: [String]) -> Moment.Strong {
+        let voters = self.voters.compactMap { name in
+            regions.firstIndex(of: name).map {
+                Moment.Strong.Voter(
+                    region: $0,
+                    isWitness: name == self.witness,
+                    state: self.state(of: name).rawValue,
+                    leads: self.logsLed(by: name)
+                )
+            }
+        }
+        return Moment.Strong(table: self.name, voters: voters)
+    }
+
+    public var json: JSONValue {
+        let regions = self.voters.map { region -> JSONValue in
+            let behind = self.sharedLogs(of: region)?.map { place, log in
+                let commit = self.logs.values.compactMap { $0[place]?["commit"]?.uint64 }.max() ?? 0
+                return commit - min(commit, log["applied"]?.uint64 ?? 0)
+            }
+            return [
+                "region": .string(region), "role": region == self.witness ? "witness" : "replica",
+                "state": .string(self.state(of: region).rawValue),
+                "leads": self.logsLed(by: region).map { .integer($0) } ?? .null,
+                "entriesBehind": behind.map { .integer($0.reduce(0, +)) } ?? .null,
+            ]
+        }
+        return [
+            "table": .string(self.name), "partitions": .integer(self.partitionCount),
+            "regions": .array(regions),
+        ]
+    }
+
+    /// ``json`` of all, for people.
+    public static func text(_ tables: [JSONValue], _ style: TextStyle) -> String {
+        guard !tables.isEmpty else { return "" }
+        var table = ReportTable(
+            headings: ["MRSC table", "region", "role", "state", "log leaders", "entries behind"]
+        )
+        for entry in tables {
+            for region in entry.list("regions") {
+                let state = State(rawValue: region["state"]?.string ?? "") ?? .unknown
+                let word = state == .level ? "caught up" : state.rawValue
+                table.row(
+                    [entry["table"], region["region"], region["role"]].map {
+                        .plain($0?.string ?? "")
+                    } + [
+                        state == .level || state == .alone
+                            ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word)
+                    ]
+                        + ["leads", "entriesBehind"].map { .number(region[$0]?.numberText ?? "–") }
+                )
+            }
+        }
+        return "\n" + table.rendered(style)
+    }
+}

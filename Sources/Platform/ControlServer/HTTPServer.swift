@@ -1,0 +1,183 @@
+public import AWSProtocols
+public import CommandKit
+public import EventLoop
+public import HTTP
+public import JSON
+
+/// A request to the control API.
+public struct ControlRequest: Sendable {
+    public var method: HTTPMethod
+    /// Without the query: `/v1/status`.
+    public var path: String
+    /// Decoded names and values, in their order.
+    public var query: [(name: String, value: String)]
+    public var body: [UInt8]
+    /// Whether somebody still waits for the answer.
+    public var isWanted: @MainLoop () -> Bool
+
+    public var json: JSONValue { (try? JSONValue(parsing: self.body)) ?? .null }
+    public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
+}
+
+/// An answer of the control API.
+public struct ControlAnswer: Equatable, Sendable {
+    public var status: Int
+    public var body: JSONValue
+
+    public init(_ status: Int, _ body: JSONValue) {
+        self.status = status
+        self.body = body
+    }
+
+    public static func error(_ status: Int, _ message: String, hint: String? = nil) -> Self {
+        var body: JSONValue = ["error": .string(message)]
+        if let hint { body["hint"] = .string(hint) }
+        return Self(status, body)
+    }
+}
+
+/// What the server says to a request.
+public enum ServerAnswer {
+    case control(ControlAnswer)
+    /// A file with further header lines, each behind its CR LF.
+    case file([UInt8], ContentType, fields: String = "")
+    /// What another service than DynamoDB says, for the gateway to pass on.
+    case service(ServiceReply)
+    /// A stream that goes on for as long as somebody listens.
+    case events((EventStream) -> Void)
+}
+
+/// A small HTTP server on loopback for the control API and the page; requests of a connection are
+/// answered in order, one at a time.
+@MainLoop public final class HTTPServer {
+    public typealias Handler = @MainLoop (ControlRequest) async -> ServerAnswer
+
+    public let pageGuard = PageGuard()
+    private let handler: Handler
+    private var listener: TCPListener?
+    private var writer: ResponseWriter
+    private var connections: [ObjectIdentifier: TCPConnection] = [:]
+    private static let connectionsMax = 256
+
+    public private(set) var port: UInt16 = 0
+
+    public init(_ loop: EventLoop, port: UInt16, _ handler: @escaping Handler) throws(LoopError) {
+        self.handler = handler
+        self.writer = ResponseWriter(seed: loop.now)
+        let listener = try loop.listen(port: port) { self.accept($0) }
+        self.listener = listener
+        self.port = listener.port
+    }
+
+    /// Closes the port; answers that are under way are still sent.
+    public func close() {
+        self.listener?.close()
+        self.listener = nil
+        for connection in self.connections.values { connection.close() }
+    }
+
+    private func accept(_ tcp: TCPConnection) {
+        guard self.connections.count < Self.connectionsMax else {
+            tcp.abort()
+            return
+        }
+        self.connections[ObjectIdentifier(tcp)] = tcp
+        var limits = HTTPLimits()
+        limits.bodyBytesMax = 4 << 20
+        var parser = RequestParser(limits: limits)
+        var isBusy = false
+        func advance() {
+            do throws(HTTPError) {
+                while !isBusy, tcp.isOpen {
+                    guard let request = try parser.next() else {
+                        if parser.takeContinue() {
+                            tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                        }
+                        return tcp.awaitRequest()
+                    }
+                    if let refusal = self.refusal(request, parser.bytes, on: tcp) {
+                        self.answer(.control(refusal), to: request, on: tcp)
+                        continue
+                    }
+                    isBusy = true
+                    let question = Self.request(request, parser.bytes) { tcp.isOpen }
+                    MainLoop.start {
+                        let answer = await self.handler(question)
+                        isBusy = false
+                        self.answer(answer, to: request, on: tcp)
+                        advance()
+                    }
+                }
+            } catch {
+                tcp.append { self.writer.append(error, to: &$0) }
+                tcp.close()
+            }
+        }
+        tcp.onRead = { bytes in
+            parser.append(bytes)
+            advance()
+        }
+        tcp.onEnd = {
+            guard isBusy else { return tcp.close() }
+            // An interrupted command must cancel its request, so doubt counts as a full close.
+            if tcp.keepHalfOpen() == .unknown { tcp.abort() }
+        }
+        tcp.onClose = { _ in self.connections[ObjectIdentifier(tcp)] = nil }
+    }
+
+    /// Orders start programs and delete files, which other users of the machine must not have done.
+    private func refusal(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
+        -> ControlAnswer?
+    {
+        guard request.method == .get || request.method == .head || tcp.caller != .stranger else {
+            return .error(403, "only the user who started this cluster may change it")
+        }
+        return self.pageGuard.refusal(request, bytes)
+    }
+
+    private func answer(_ answer: ServerAnswer, to request: HTTPRequest, on tcp: TCPConnection) {
+        var head = ResponseHead(
+            status: 200,
+            contentType: .json,
+            keepsAlive: request.keepsAlive
+        )
+        head.isHead = request.method == .head
+        let body: [UInt8]
+        var fields = ""
+        switch answer {
+        case .control(let answer):
+            head.status = answer.status
+            body = answer.body.serialized()
+        case .file(let bytes, let type, let more):
+            head.contentType = type
+            fields = more
+            body = bytes
+        case .service(let reply):
+            (head.status, head.contentType) = (reply.status, .none)
+            let headers = reply.headers + [ServiceCall.Parameter("Content-Type", reply.contentType)]
+            fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
+            body = reply.body
+        case .events(let begin):
+            // An event stream lasts until its client ends the connection.
+            tcp.onEnd = nil
+            return begin(EventStream(tcp))
+        }
+        tcp.append { self.writer.append(head, body: body, fields: Array(fields.utf8), to: &$0) }
+        if !request.keepsAlive { tcp.close() }
+    }
+
+    private static func request(
+        _ request: HTTPRequest,
+        _ bytes: [UInt8],
+        while isWanted: @escaping @MainLoop () -> Bool
+    ) -> ControlRequest {
+        let query = PercentCoding.parameters(in: bytes[request.query])
+        return ControlRequest(
+            method: request.method,
+            path: PercentCoding.decoded(bytes[request.path]),
+            query: query,
+            body: Array(bytes[request.body]),
+            isWanted: isWanted
+        )
+    }
+}

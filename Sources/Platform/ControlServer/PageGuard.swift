@@ -1,0 +1,50 @@
+public import HTTP
+
+/// Who may ask the control API: programs of this machine, and the page that was served here.
+///
+/// A page of somebody else may run in a browser on this machine. It cannot read answers, cannot
+/// send ``ControlRequest/isControl``'s header without asking first, and does not know the token.
+/// A name that was made to lead here (DNS rebinding) is not a loopback host name.
+public struct PageGuard: Sendable {
+    /// What the page sends with whatever changes something.
+    public let token: String
+
+    public init(token: String) { self.token = token }
+
+    /// A token that nobody can guess.
+    public init() {
+        var random = SystemRandomNumberGenerator()
+        let words = [random.next(), random.next()].map { String($0 as UInt64, radix: 36) }
+        self.init(token: words.joined())
+    }
+
+    /// Why a request is not answered; nil when it is.
+    public func refusal(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlAnswer? {
+        let host = String(decoding: bytes[request.host], as: UTF8.self)
+        guard request.namesLoopback(bytes) else {
+            return .error(421, "\(host) is not a loopback host name; use 127.0.0.1")
+        }
+        let isFromBrowser = !request.origin.isEmpty
+        let origin = String(decoding: bytes[request.origin], as: UTF8.self)
+        guard !isFromBrowser || origin == "http://" + host else {
+            return .error(403, "cross-origin requests from \(origin) are not allowed")
+        }
+        // Such a request has no origin, and would take up a stream whose answer nobody can read.
+        guard
+            bytes[request.fetchMode] != Array("no-cors".utf8)[...]
+                || bytes[request.fetchSite] == Array("same-origin".utf8)[...]
+        else {
+            return .error(403, "cross-site requests are not allowed")
+        }
+        guard request.method != .get, request.method != .head else { return nil }
+        guard request.isControl else {
+            // Only a program sends this header; a form in a browser cannot.
+            return .error(403, "a request that changes state needs the header x-atoll-control: 1")
+        }
+        let token = String(decoding: bytes[request.token], as: UTF8.self)
+        guard !isFromBrowser || token == self.token else {
+            return .error(403, "the cluster has restarted", hint: "Reload the dashboard.")
+        }
+        return nil
+    }
+}

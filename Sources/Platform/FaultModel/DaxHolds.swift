@@ -1,0 +1,65 @@
+public import ClusterFiles
+
+/// The DAX nodes that faults keep dead or frozen: their part of the ``FaultPlan``.
+public struct DaxHolds: Sendable {
+    public struct Hold: Sendable {
+        public var fault: Int
+        public var region: String
+        /// Nil for all of the region, also those that are made later.
+        public var nodes: Set<String>?
+        public var effect: ProcessEffect
+
+        public func covers(_ node: DaxPlan.Node) -> Bool {
+            self.region == node.region && self.nodes?.contains(node.name) ?? true
+        }
+    }
+
+    public private(set) var all: [Hold] = []
+
+    public init() {}
+
+    public mutating func add(
+        fault: Int,
+        _ effect: ProcessEffect,
+        region: String,
+        nodes: Set<String>? = nil
+    ) {
+        self.all.append(Hold(fault: fault, region: region, nodes: nodes, effect: effect))
+    }
+
+    public mutating func remove(fault: Int) { self.all.removeAll { $0.fault == fault } }
+
+    public mutating func keep(regions: [String]) {
+        self.all.removeAll { !regions.contains($0.region) }
+    }
+
+    public func holds(on node: DaxPlan.Node) -> [Hold] {
+        self.all.filter { $0.covers(node) }
+    }
+
+    /// What a node's process should be, nil if it runs; death outweighs a stop.
+    public func effect(on node: DaxPlan.Node) -> ProcessEffect? {
+        let effects = self.holds(on: node).map(\.effect)
+        return [.killed, .stopped].first(where: effects.contains)
+    }
+
+    /// Releases a node from the kill faults that name it, because it is being restarted.
+    public mutating func forgetKills(of node: String) { _ = self.forget(node) { $0 == .killed } }
+
+    /// A node that has left is held no more: a later one may have its name.
+    ///
+    /// - Returns: the faults of which nothing is left by that.
+    public mutating func forget(
+        _ node: String,
+        where isMeant: (ProcessEffect) -> Bool = { _ in true }
+    )
+        -> [Int]
+    {
+        for index in self.all.indices where isMeant(self.all[index].effect) {
+            self.all[index].nodes?.remove(node)
+        }
+        let over = self.all.filter { $0.nodes?.isEmpty == true }.map(\.fault)
+        self.all.removeAll { over.contains($0.fault) }
+        return over
+    }
+}

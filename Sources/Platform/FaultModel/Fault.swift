@@ -1,0 +1,328 @@
+public import ClusterFiles
+import CommandKit
+public import ControlAPI
+import JSON
+public import Primitives
+public import Topology
+
+/// A validated ``FaultSpec``, resolved to its effects on the nodes and regions of a cluster.
+///
+/// The ``FaultPlan``, the settings of processes and the probes follow from these effects, so only
+/// this file knows what each kind of fault does.
+public struct Fault: Sendable {
+    public let spec: FaultSpec
+    /// The description in lists: `partition us-east-1 ⇄ eu-west-1`.
+    public private(set) var title: String
+    /// What happens to the processes of ``nodes`` and of the DAX nodes.
+    public private(set) var process: ProcessEffect?
+    public private(set) var nodes: [Int] = []
+    /// The DAX nodes that the fault names, all of one cluster.
+    public private(set) var daxNodes: [DaxPlan.Node] = []
+    /// The region whose DAX nodes are all affected, including those that are created later.
+    public private(set) var daxRegion: String?
+    /// Whether the disks of ``nodes`` are erased, and whether that may lose data.
+    public private(set) var wipes = false
+    public private(set) var isForced = false
+    public private(set) var links: [DirectedLink: LinkSettings] = [:]
+    public private(set) var clocks: [Int: ClockSettings] = [:]
+    public private(set) var paused: Set<RegionPair> = []
+    /// The region that loses its permission to replicate.
+    public private(set) var denied: Int?
+    /// The tables that are paused or denied; empty means all.
+    public private(set) var tables: [String] = []
+    public private(set) var endpoint: (region: Int, effect: EndpointEffect)?
+
+    /// False for a restart, which ends as soon as its processes have exited.
+    public var lasts: Bool { self.spec.kind != .restart }
+    public var stopsProcesses: Bool { self.process != nil }
+
+    public init(_ spec: FaultSpec, _ targets: FaultTargets) throws(FaultError) {
+        (self.spec, self.title) = (spec, spec.kind.rawValue)
+        switch spec {
+        case .kill(let options), .restart(let options):
+            try self.stop(options.target, .killed, targets)
+            try self.wipe(options)
+        case .freeze(let options): try self.stop(options.target, .stopped, targets)
+        case .partition(let options):
+            try self.change(options.a, options.b, oneWay: options.oneWay, to: .cut, targets)
+        case .slow(let options): try self.slow(options, targets)
+        case .clock(let options): try self.skew(options, targets)
+        case .pauseReplication(let options):
+            try self.pause(options.a, options.b, oneWay: options.oneWay, targets)
+            self.title += " \(options.a) \(Self.arrow(options.oneWay)) \(options.b ?? "all others")"
+            self.restrict(to: options.tables)
+        case .denyReplication(let options):
+            // The region's catalog removes a replica that stays denied for too long.
+            self.denied = try targets.region(options.region)
+            try self.pause(options.region, nil, oneWay: false, targets)
+            self.title += " \(options.region)"
+            self.restrict(to: options.tables)
+        case .endpoint(let options): try self.failEndpoint(options, targets)
+        case .regionDown(let options): try self.failRegion(options, targets)
+        case .emptyDNS(let options):
+            var effect = EndpointEffect.none
+            effect.hasEmptyRecord = true
+            self.endpoint = (try targets.region(options.region), effect)
+            self.title += " \(options.region)"
+            guard targets.topology.routing != nil else {
+                let error = APIError.noGlobalEndpoint
+                throw FaultError(error.message, hint: error.hint ?? "")
+            }
+        }
+    }
+
+    // MARK: The plan
+
+    /// Enters the effects on links, clocks and replication.
+    ///
+    /// The scheduler repeats this after a membership change, so that it covers new nodes too.
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        if !self.links.isEmpty { plan.links.add(fault: id, self.links) }
+        if !self.clocks.isEmpty { plan.add(fault: id, clocks: self.clocks) }
+        if !self.paused.isEmpty { plan.add(fault: id, pausing: self.paused, of: self.tables) }
+        if let region = self.denied { plan.add(fault: id, denying: region, of: self.tables) }
+    }
+
+    /// Enters the effects on processes and endpoints, which a membership change preserves.
+    public func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        if let (region, effect) = self.endpoint { plan.add(fault: id, endpoint: region, effect) }
+        guard let process = self.process else { return }
+        if !self.lasts {
+            for node in self.nodes { plan.forgetKills(of: node) }
+            for node in self.daxNodes { plan.dax.forgetKills(of: node.name) }
+        }
+        if !self.nodes.isEmpty { plan.add(fault: id, process, nodes: self.nodes) }
+        if let region = self.daxRegion { plan.dax.add(fault: id, process, region: region) }
+        if let region = self.daxNodes.first?.region {
+            plan.dax.add(fault: id, process, region: region, nodes: Set(self.daxNodes.map(\.name)))
+        }
+    }
+
+    // MARK: Processes
+
+    private mutating func stop(_ target: String, _ effect: ProcessEffect, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        self.process = effect
+        self.daxNodes = targets.daxNodes(target) ?? []
+        if self.daxNodes.isEmpty { self.nodes = try targets.nodes(target) }
+        self.title += " \(target)"
+    }
+
+    private mutating func wipe(_ options: FaultSpec.Kill) throws(FaultError) {
+        guard !options.wipe || self.daxNodes.isEmpty else {
+            throw FaultError(
+                "\(options.target) has no disk to wipe",
+                hint: "Omit --wipe: a DAX node always restarts with an empty cache."
+            )
+        }
+        guard options.wipe || !options.force || !self.daxNodes.isEmpty else {
+            throw FaultError(
+                "--force allows data loss and applies only with --wipe",
+                hint: "Omit --force, or also erase the disk: --wipe --force"
+            )
+        }
+        (self.wipes, self.isForced) = (options.wipe, options.force)
+        if options.wipe { self.title += " wiped" }
+    }
+
+    // MARK: Links and clocks
+
+    private static func arrow(_ oneWay: Bool) -> String { oneWay ? "→" : "⇄" }
+
+    /// Changes the links from side `a` to side `b` and, unless `oneWay`, back.
+    private mutating func change(
+        _ a: String,
+        _ b: String,
+        oneWay: Bool,
+        to effect: LinkSettings,
+        _ targets: FaultTargets
+    ) throws(FaultError) {
+        let sides = try targets.sides(a, b)
+        self.setLinks(between: sides.a, sides.b, oneWay: oneWay, effect)
+        self.title += " \(a) \(Self.arrow(oneWay)) \(b)"
+    }
+
+    private mutating func setLinks(
+        between sources: [Int],
+        _ targets: [Int],
+        oneWay: Bool = false,
+        _ effect: LinkSettings
+    ) {
+        for source in sources {
+            for target in targets {
+                self.links[DirectedLink(from: source, to: target)] = effect
+                if !oneWay { self.links[DirectedLink(from: target, to: source)] = effect }
+            }
+        }
+    }
+
+    private mutating func slow(_ options: FaultSpec.Slow, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        let (latency, jitter) = (options.latencyUs, options.jitterUs)
+        let (loss, bandwidth) = (options.lossPpm, options.bandwidth)
+        guard loss <= UInt64(TopologyLimits.lossPerMillionMax) else {
+            throw FaultError(
+                "a packet loss of \(loss) ppm is too high",
+                hint: "The maximum is \(TopologyLimits.lossPerMillionMax) ppm; to drop all "
+                    + "traffic: atoll fault partition"
+            )
+        }
+        guard max(latency, jitter) <= TopologyLimits.latencyMax / 1_000 else {
+            throw FaultError("the delay must be at most one minute")
+        }
+        let effect = LinkSettings(
+            latency: latency * 1_000,
+            jitter: jitter * 1_000,
+            lossPerMillion: UInt32(loss),
+            bandwidth: bandwidth == 0 ? nil : bandwidth
+        )
+        guard effect != LinkSettings() else {
+            throw FaultError(
+                "a slow fault requires at least one nonzero setting",
+                hint: "Specify --latency, --jitter, --loss or --bandwidth."
+            )
+        }
+        try self.change(options.a, options.b, oneWay: options.oneWay, to: effect, targets)
+        var parts: [String] = []
+        if latency > 0 { parts.append("+" + Quantity.text(nanoseconds: effect.latency)) }
+        if jitter > 0 { parts.append("jitter " + Quantity.text(nanoseconds: effect.jitter)) }
+        if loss > 0 { parts.append("loss " + Quantity.text(partsPerMillion: UInt32(loss))) }
+        if let bandwidth = effect.bandwidth { parts.append(Quantity.text(bandwidth: bandwidth)) }
+        self.title += " " + parts.joined(separator: ", ")
+    }
+
+    private mutating func skew(_ options: FaultSpec.Clock, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        let nodes = try targets.nodes(options.target)
+        let (offset, drift) = (options.offsetNs, options.driftPpm)
+        guard offset.magnitude <= TopologyLimits.clockOffsetMax else {
+            throw FaultError("the clock offset must be at most one week")
+        }
+        guard drift.magnitude <= UInt64(TopologyLimits.driftPPMMax) else {
+            throw FaultError("the clock drift must be at most \(TopologyLimits.driftPPMMax) ppm")
+        }
+        guard offset != 0 || drift != 0 else {
+            throw FaultError(
+                "a clock fault requires a nonzero offset or drift",
+                hint: "Specify --offset or --drift."
+            )
+        }
+        let effect = ClockSettings(offsetNanoseconds: offset, driftPPM: Int32(drift))
+        for node in nodes { self.clocks[node] = effect }
+        var parts: [String] = []
+        if offset != 0 { parts.append(Quantity.text(signedNanoseconds: offset)) }
+        if drift != 0 { parts.append("\(drift)ppm") }
+        self.title += " \(options.target) \(parts.joined(separator: ", "))"
+    }
+
+    // MARK: Replication
+
+    /// Pauses replication from region `a` to region `b`, or to all others.
+    private mutating func pause(_ a: String, _ b: String?, oneWay: Bool, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        let source = try targets.region(a)
+        var others = targets.topology.presentRanks.filter { $0 != source }
+        if let b { others = [try targets.region(b)] }
+        guard !others.contains(source), !others.isEmpty else {
+            throw FaultError(
+                "replication needs two regions",
+                hint: "Specify two different regions."
+            )
+        }
+        self.pause(between: source, others, oneWay: oneWay)
+    }
+
+    private mutating func pause(between source: Int, _ others: [Int], oneWay: Bool = false) {
+        for other in others {
+            self.paused.insert(RegionPair(from: source, to: other))
+            if !oneWay { self.paused.insert(RegionPair(from: other, to: source)) }
+        }
+    }
+
+    private mutating func restrict(to tables: [String]) {
+        self.tables = tables
+        if !tables.isEmpty { self.title += " of \(NameList.text(tables, max: 4))" }
+    }
+
+    // MARK: Outages
+
+    private mutating func failEndpoint(_ options: FaultSpec.Endpoint, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        let region = try targets.region(options.region)
+        self.title += " \(options.region) "
+        let shapeless = try Self.outagesWithoutShape(options)
+        guard shapeless.isEmpty else {
+            guard options.inFlight == nil else {
+                throw FaultError("--in-flight requires --shape silent")
+            }
+            // Rejects --operations, --table and --share, which need an explicit shape.
+            _ = try PartialErrors(options, error: nil)
+            let effect = EndpointEffect(
+                refuses: options.refuse,
+                isSilent: options.blackhole,
+                error: shapeless.compactMap(\.error).first,
+                latency: shapeless.map(\.latency).max() ?? 0
+            )
+            self.endpoint = (region, effect)
+            self.title += shapeless.map(\.text).joined(separator: ", ")
+            return
+        }
+        let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
+        var effect = outage.endpoint
+        self.title += outage.text
+        if let partial = try PartialErrors(options, error: outage.error) {
+            effect = .none
+            effect.partial = [partial]
+            self.title += " for \(partial.text)"
+        }
+        self.endpoint = (region, effect)
+    }
+
+    /// Reads the deprecated request form, which has no shape and may combine several effects.
+    private static func outagesWithoutShape(_ options: FaultSpec.Endpoint) throws(FaultError)
+        -> [Outage]
+    {
+        guard options.shape == nil else { return [] }
+        let hasError = ![nil, false, 0].contains(options.error)
+        let isSet = [options.refuse, options.blackhole, hasError, options.latencyUs > 0]
+        var outages: [Outage] = []
+        for (shape, isSet) in zip(OutageShape.ofEndpoints, isSet) where isSet {
+            var single = FaultSpec.Endpoint()
+            if shape == .errors { single.error = options.error }
+            if shape == .slow { single.latencyUs = options.latencyUs }
+            outages.append(try Outage(single, of: .endpoint, among: [shape], default: shape))
+        }
+        return outages
+    }
+
+    private mutating func failRegion(_ options: FaultSpec.Endpoint, _ targets: FaultTargets)
+        throws(FaultError)
+    {
+        let (region, topology) = (try targets.region(options.region), targets.topology)
+        let nodes = try targets.nodes(options.region)
+        let others = topology.presentNodes.map { Int($0.id.index) }.filter { !nodes.contains($0) }
+        let outage = try Outage(
+            options,
+            of: .regionDown,
+            among: OutageShape.allCases,
+            default: .dead
+        )
+        self.endpoint = (region, outage.endpoint)
+        self.title += " \(options.region) \(outage.text)"
+        switch outage.shape {
+        case .dead, .silent:
+            self.process = outage.shape == .dead ? .killed : .stopped
+            (self.nodes, self.daxRegion) = (nodes, topology.regions[region].name)
+        case .cut: self.setLinks(between: nodes, others, .cut)
+        case .slow: self.setLinks(between: nodes, others, LinkSettings(latency: outage.latency))
+        // The region refuses other regions' connections, as it does those of clients.
+        case .refuse: self.pause(between: region, topology.presentRanks.filter { $0 != region })
+        case .errors: break
+        }
+    }
+}

@@ -1,0 +1,17 @@
+import Primitives
+public import Topology
+
+extension FaultPlan {
+    /// The nodes and the regions that a fault touches.
+    public func reach(of fault: Int, in topology: Topology) -> (nodes: [Int], regions: [Int]) {
+        var regions = self.regions(touchedBy: fault)
+        let nodes = self.nodes(touchedBy: fault)
+        for node in nodes { regions.insert(Int(topology.nodes[node].region.rank)) }
+        for hold in self.dax.all where hold.fault == fault {
+            if let region = topology.region(named: hold.region) {
+                regions.insert(Int(region.id.rank))
+            }
+        }
+        return (nodes.sorted(), regions.sorted())
+    }
+}

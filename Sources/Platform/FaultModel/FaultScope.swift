@@ -1,0 +1,20 @@
+/// The parts of a cluster that one fault changes.
+public struct FaultScope: Sendable {
+    /// Nodes whose links or clocks change.
+    public var nodes: Set<Int> = []
+    /// Regions whose outgoing replication changes.
+    public var replicating: Set<Int> = []
+    /// Regions whose endpoints change.
+    public var endpoints: Set<Int> = []
+    public var killed: Set<Int> = []
+    public var stopped: Set<Int> = []
+    public var dax: [DaxHolds.Hold] = []
+    /// Killed nodes that also lose their disks.
+    public var wiped: [Int] = []
+
+    public init(nodes: Set<Int> = [], endpoints: Set<Int> = []) {
+        (self.nodes, self.endpoints) = (nodes, endpoints)
+    }
+
+    public var hasProcesses: Bool { !self.killed.isEmpty || !self.stopped.isEmpty }
+}

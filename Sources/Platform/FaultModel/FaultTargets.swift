@@ -1,0 +1,83 @@
+public import ClusterFiles
+import Primitives
+public import Topology
+
+/// Resolves the names in a fault to the nodes and regions of a cluster.
+public struct FaultTargets: Sendable {
+    public let topology: Topology
+    private let dax: [DaxPlan]
+
+    /// Without `dax`, the cluster has only the DAX clusters that the topology declares.
+    public init(_ topology: Topology, dax: [DaxPlan]? = nil) {
+        self.topology = topology
+        let ports = dax == nil ? ClusterPorts(topology, offset: 0) : nil
+        self.dax = dax ?? ports.map { DaxPlan.declared(topology, $0) } ?? []
+    }
+
+    /// The nodes of one DAX cluster that a name selects; nil if it names no part of DAX.
+    public func daxNodes(_ word: String) -> [DaxPlan.Node]? {
+        guard self.topology.nodes(matching: word) == nil else { return nil }
+        let node = self.dax.flatMap(\.nodes).first { $0.name == word }
+        return node.map { [$0] } ?? self.dax.first { $0.label == word }?.nodes
+    }
+
+    /// The indexes of the nodes of a region or zone, or of one node.
+    public func nodes(_ word: String) throws(FaultError) -> [Int] {
+        guard let nodes = self.topology.nodes(matching: word) else {
+            throw self.unknown(word, among: self.topology.selectorWords)
+        }
+        return nodes.map { Int($0.index) }
+    }
+
+    /// The rank of a region.
+    public func region(_ word: String) throws(FaultError) -> Int {
+        guard let region = self.topology.region(named: word) else {
+            let places = Set(
+                (self.topology.nodes(matching: word) ?? []).map { self.topology.node($0).region }
+            )
+            if let place = places.first, places.count == 1 {
+                let region = self.topology.region(place).name
+                throw FaultError(
+                    "\(word) is only a part of \(region), and this fault applies to whole regions",
+                    hint: "Did you mean \(region)? To fail only that part: atoll fault kill "
+                        + "\(word)"
+                )
+            }
+            throw self.unknown(word, among: self.topology.presentRegions.map(\.name))
+        }
+        return Int(region.id.rank)
+    }
+
+    /// Two disjoint groups of nodes; `rest` selects all nodes that are not on the other side.
+    public func sides(_ one: String, _ other: String) throws(FaultError) -> (a: [Int], b: [Int]) {
+        let all = Set(self.topology.presentNodes.map { Int($0.id.index) })
+        guard one != "rest" || other != "rest" else {
+            throw FaultError("at least one side must be a region, a zone or a node")
+        }
+        let a = one == "rest" ? all.subtracting(try self.nodes(other)) : Set(try self.nodes(one))
+        let b = other == "rest" ? all.subtracting(a) : Set(try self.nodes(other))
+        guard a.isDisjoint(with: b) else {
+            throw FaultError(
+                "\(one) and \(other) overlap",
+                hint: "Specify two sides that have no node in common."
+            )
+        }
+        guard !a.isEmpty, !b.isEmpty else { throw FaultError("one side has no nodes") }
+        return (a.sorted(), b.sorted())
+    }
+
+    private func unknown(_ word: String, among known: [String]) -> FaultError {
+        let ofDax = self.dax.flatMap { [$0.label] + $0.nodes.map(\.name) }
+        guard !ofDax.contains(word) else {
+            return FaultError(
+                "\(word) belongs to DAX, and this fault applies to database nodes",
+                hint: "DAX nodes support the faults kill, freeze and restart."
+            )
+        }
+        let near = Suggestion.nearest(to: word, among: known + ofDax)
+        return FaultError(
+            "unknown target \(word)",
+            hint: near.map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all names."
+        )
+    }
+}

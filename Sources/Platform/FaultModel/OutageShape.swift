@@ -1,0 +1,143 @@
+import CommandKit
+public import ControlAPI
+import JSON
+public import Primitives
+import Topology
+
+/// How a region, or only its endpoint, fails those who ask it; one word each for all faults.
+public enum OutageShape: String, CaseIterable, Sendable {
+    /// Its processes are killed.
+    case dead
+    /// Its network is cut from everybody outside.
+    case cut
+    /// Connections are refused.
+    case refuse
+    /// Connections are accepted, and nothing is ever answered.
+    case silent
+    /// Every request is answered with an error.
+    case errors
+    /// Every request is answered late.
+    case slow
+
+    /// What an endpoint can do while the nodes behind it are well.
+    public static let ofEndpoints: [OutageShape] = [.refuse, .silent, .errors, .slow]
+
+    /// Whether clients at the region's endpoint get no response.
+    public var isSilent: Bool { self == .silent || self == .cut }
+}
+
+/// The fate of a write that reaches the endpoint of a silent or cut-off region.
+public enum InFlightPolicy: String, CaseIterable, Sendable {
+    /// The write never executes.
+    case drop
+    /// The write executes after the heal.
+    case deliver
+}
+
+/// A shape with what it needs: an error's name, or a delay.
+public struct Outage: Equatable, Sendable {
+    public var shape: OutageShape
+    /// Only of ``OutageShape/errors``: a status or an error's name.
+    public var error: String?
+    /// Only of ``OutageShape/slow``.
+    public var latency: Nanoseconds = 0
+    /// Applies only to ``OutageShape/silent`` and ``OutageShape/cut``.
+    public var inFlight = InFlightPolicy.drop
+
+    private static let errorDefault = "ServiceUnavailableException"
+    private static let latencyDefault: Nanoseconds = .seconds(1)
+
+    /// Validates the options of a fault; without a default, they must name a shape.
+    public init(
+        _ options: FaultSpec.Endpoint,
+        of kind: FaultSpec.Kind,
+        among known: [OutageShape],
+        default: OutageShape? = nil
+    ) throws(FaultError) {
+        func mismatch(_ option: String, _ shape: OutageShape) -> FaultError {
+            let command = "atoll fault \(kind.rawValue) \(options.region)"
+            return FaultError(
+                "\(option) requires --shape \(shape.rawValue)",
+                hint: "Use: \(command) --shape \(shape.rawValue) \(option)"
+            )
+        }
+        let words = known.map(\.rawValue).joined(separator: ", ")
+        guard let word = options.shape ?? `default`?.rawValue else {
+            throw FaultError(
+                "the fault requires a shape",
+                hint: "Specify --shape, one of \(words)."
+            )
+        }
+        guard let shape = OutageShape(rawValue: word) else {
+            let near = Suggestion.nearest(to: word, among: known.map(\.rawValue))
+            throw FaultError(
+                "unknown shape \(word)",
+                hint: (near.map { "Did you mean \($0)? " } ?? "") + "Valid shapes: \(words)."
+            )
+        }
+        guard known.contains(shape) else {
+            throw FaultError(
+                "the endpoint fault does not support --shape \(word)",
+                hint: "For the whole region: atoll fault region-down REGION --shape \(word)"
+            )
+        }
+        self.shape = shape
+        let error = options.error?.string ?? options.error?.numberText
+        guard error == nil || shape == .errors else {
+            throw mismatch("--error \(error ?? "")", .errors)
+        }
+        let latency = options.latencyUs
+        guard latency <= TopologyLimits.latencyMax / 1_000 else {
+            throw FaultError("the delay must be at most one minute")
+        }
+        guard latency == 0 || shape == .slow else {
+            let text = Quantity.text(nanoseconds: latency * 1_000)
+            throw mismatch("--latency \(text)", .slow)
+        }
+        if shape == .errors { self.error = error ?? Self.errorDefault }
+        if shape == .slow { self.latency = latency == 0 ? Self.latencyDefault : latency * 1_000 }
+        guard let text = options.inFlight else { return }
+        guard let inFlight = InFlightPolicy(rawValue: text) else {
+            throw FaultError("invalid value \(text) for --in-flight", hint: "Use drop or deliver.")
+        }
+        guard shape.isSilent else {
+            let option = "--in-flight \(inFlight.rawValue)"
+            var error = mismatch(option, .silent)
+            if known.contains(.cut) { error.message += " or cut" }
+            throw error
+        }
+        self.inFlight = inFlight
+    }
+
+    /// What clients of the region's endpoint meet.
+    public var endpoint: EndpointEffect {
+        switch self.shape {
+        case .dead, .refuse: EndpointEffect(refuses: true)
+        case .cut, .silent: EndpointEffect(isSilent: true, inFlight: self.inFlight)
+        case .errors: EndpointEffect(error: self.error)
+        case .slow: EndpointEffect(latency: self.latency)
+        }
+    }
+
+    /// `errors AccessDeniedException`, `slow +1s`.
+    public var text: String {
+        switch self.shape {
+        case .dead, .cut, .refuse, .silent:
+            self.shape.rawValue + (self.inFlight == .deliver ? ", writes held" : "")
+        case .errors: "errors \(self.error ?? "")"
+        case .slow: "slow +" + Quantity.text(nanoseconds: self.latency)
+        }
+    }
+}
+
+extension EndpointEffect {
+    /// What keeps clients from being served, or some of them; nil while they are, if late.
+    public var outage: String? {
+        if self.refuses { return "refuses connections" }
+        if self.isSilent { return "never answers" }
+        if let error = self.error ?? self.partial.first(where: \.strikesAll)?.error {
+            return "answers \(error)"
+        }
+        return self.partial.isEmpty ? nil : OutageWords.failsSome
+    }
+}

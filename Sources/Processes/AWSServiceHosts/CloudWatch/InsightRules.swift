@@ -1,0 +1,202 @@
+import AWSProtocols
+import CommandKit
+import HTTP
+import JSON
+import Primitives
+import Telemetry
+
+/// CloudWatch's view of Contributor Insights: the rules that tables and indexes have, and their
+/// hottest keys.
+@MainLoop
+struct InsightRules {
+    private struct Rule {
+        var name: String
+        var kind: HotKeys.Rule
+        var resource: CapacityResource
+    }
+
+    private static let metrics = [
+        "UniqueContributors", "MaxContributorValue", "SampleCount", "Sum", "Minimum", "Maximum",
+        "Average",
+    ]
+
+    let usage: UsageDesk
+    let scale: () -> CapacityScale?
+
+    /// Nil for an operation that is not one of theirs.
+    func answer(_ operation: String, _ input: JSONValue, _ region: String)
+        async throws(ServiceFailure) -> JSONValue?
+    {
+        switch operation {
+        case "DescribeInsightRules": return try await self.describe(input, in: region)
+        case "GetInsightRuleReport": return try await self.report(input, in: region)
+        default: return nil
+        }
+    }
+
+    private func describe(_ input: JSONValue, in region: String) async throws(ServiceFailure)
+        -> JSONValue
+    {
+        let limit = try Self.count("MaxResults", input, in: 1...500) ?? 500
+        let after = input["NextToken"]?.string ?? ""
+        guard after.isEmpty || after.hasPrefix("DynamoDBContributorInsights-") else {
+            throw ServiceFailure("InvalidNextToken", "The next token is not valid.")
+        }
+        let rules = await self.rules(in: region).filter { $0.name > after }
+        var output: JSONValue = ["InsightRules": .array(rules.prefix(limit).map(Self.json))]
+        if rules.count > limit { output["NextToken"] = .string(rules[limit - 1].name) }
+        return output
+    }
+
+    /// Its values are what is known for certain.
+    private func report(_ input: JSONValue, in region: String) async throws(ServiceFailure)
+        -> JSONValue
+    {
+        for name in ["RuleName", "StartTime", "EndTime", "Period"] where input[name] == nil {
+            throw ServiceFailure("MissingParameter", "The parameter \(name) is required.")
+        }
+        let period = try Self.count("Period", input, in: 1...Int(Int32.max)) ?? 60
+        let limit = try Self.count("MaxContributorCount", input, in: 1...100) ?? 10
+        let times = ["StartTime", "EndTime"].map { min(max(input[$0]?.real ?? 0, 0), 1e10) }
+        guard times[0] < times[1] else { throw Self.invalid("StartTime must be before EndTime.") }
+        guard input.texts("Metrics").allSatisfy(Self.metrics.contains) else {
+            throw Self.invalid("Metrics must be among \(Self.metrics.joined(separator: ", ")).")
+        }
+        let order = input["OrderBy"]?.string ?? "Sum"
+        guard order == "Sum" || order == "Maximum" else {
+            throw Self.invalid("OrderBy must be Sum or Maximum.")
+        }
+        let name = input["RuleName"]?.string ?? ""
+        guard let rule = await self.rules(in: region).first(where: { $0.name == name }) else {
+            let message = "The rule \(name.prefix(128)) does not exist."
+            throw ServiceFailure("ResourceNotFoundException", message, status: 404)
+        }
+        let points = self.points(of: rule, from: times[0], to: times[1], period: UInt64(period))
+        return self.json(points, rule, limit, byMaximum: order == "Maximum", input.texts("Metrics"))
+    }
+
+    private func rules(in region: String) async -> [Rule] {
+        await self.usage.collect()
+        return (self.usage.resources(in: region) ?? []).flatMap { resource in
+            resource.insightRules.compactMap { name in
+                name.split(separator: "-").dropFirst().first
+                    .flatMap { HotKeys.Rule(rawValue: String($0)) }
+                    .map { Rule(name: name, kind: $0, resource: resource) }
+            }
+        }.sorted { $0.name < $1.name }
+    }
+
+    /// The periods in which it had keys, the oldest first.
+    private func points(of rule: Rule, from: Double, to: Double, period: UInt64)
+        -> [(second: UInt64, keys: HotKeys)]
+    {
+        let start = UInt64(from) - UInt64(from) % (period < 60 ? 10 : 60)
+        let ranking = UsageRound.Ranking(
+            subject: rule.resource.subject,
+            rule: rule.kind,
+            insightRule: rule.name
+        )
+        var points: [(second: UInt64, keys: HotKeys)] = []
+        for slice in self.usage.log.slices(from: start * 1_000_000_000, to: UInt64(to * 1e9)) {
+            guard let keys = slice.keys[ranking] else { continue }
+            let second = start + (slice.start / 1_000_000_000 - start) / period * period
+            if points.last?.second != second { points.append((second, HotKeys())) }
+            points[points.count - 1].keys.gather(keys)
+        }
+        return points
+    }
+
+    private func json(
+        _ points: [(second: UInt64, keys: HotKeys)],
+        _ rule: Rule,
+        _ limit: Int,
+        byMaximum: Bool,
+        _ metrics: [String]
+    ) -> JSONValue {
+        let factor = rule.kind.isOfAccesses ? (self.scale() ?? .real).unitsPerHalfUnit : 1
+        let value = { (weight: UInt64) in JSONValue.real(Double(weight) * factor) }
+        var whole = HotKeys()
+        for point in points { whole.gather(point.keys) }
+        let ranked = whole.hottest.map { key -> (key: HotKeys.Key, rank: UInt64) in
+            let most = { points.compactMap { $0.keys[key.text]?.least }.max() ?? 0 }
+            return (key, byMaximum ? most() : key.least)
+        }.sorted { $0.rank > $1.rank }
+        let contributors = ranked.prefix(limit).map { key, _ -> JSONValue in
+            let datapoints = points.compactMap { second, keys -> JSONValue? in
+                keys[key.text].map {
+                    ["Timestamp": .integer(second), "ApproximateValue": value($0.least)]
+                }
+            }
+            return [
+                "Keys": .array(Self.values(of: key.text, rule).map { .string($0) }),
+                "ApproximateAggregateValue": value(key.least),
+                "Datapoints": .array(datapoints),
+            ]
+        }
+        let datapoints = points.map { second, keys -> JSONValue in
+            let most = value(keys.hottest.first?.least ?? 0)
+            let known: JSONValue = [
+                "UniqueContributors": .real(Double(keys.keyCount)), "Sum": value(keys.total),
+                "MaxContributorValue": most, "Maximum": most,
+            ]
+            let asked = (known.members ?? []).filter { metrics.contains($0.name) }
+            return .object([.init("Timestamp", .integer(second))] + asked)
+        }
+        return [
+            "KeyLabels": rule.kind.isOfItems ? ["PartitionKey", "SortKey"] : ["PartitionKey"],
+            "AggregationStatistic": "Sum",
+            "AggregateValue": value(whole.total),
+            "ApproximateUniqueCount": .integer(whole.keyCount),
+            "Contributors": .array(contributors),
+            "MetricDatapoints": .array(metrics.isEmpty ? [] : datapoints),
+        ]
+    }
+
+    /// The partition key, and perhaps the sort key; one of several attributes keeps its bars.
+    private static func values(of text: String, _ rule: Rule) -> [String] {
+        let parts = text.utf8.split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
+            .map { String(decoding: $0, as: UTF8.self) }
+        let count = rule.resource.partitionKey.count
+        return [parts.prefix(count), parts.dropFirst(count)].filter { !$0.isEmpty }.map { key in
+            let text = key.joined(separator: "|")
+            // Bars and percent signs are escaped as in addresses, but a plus is no blank.
+            let bytes = text.utf8.flatMap { $0 == UInt8(ascii: "+") ? Array("%2B".utf8) : [$0] }
+            return key.count == 1 ? PercentCoding.decoded(bytes[...]) : text
+        }
+    }
+
+    private static func json(_ rule: Rule) -> JSONValue {
+        let definition: JSONValue = [
+            "Schema": ["Name": "ServiceLogRule", "Version": 1],
+            "ManagedRuleSource": "DynamoDB",
+            "AggregateOn": "Sum",
+        ]
+        return [
+            "Name": .string(rule.name), "State": "ENABLED", "Schema": "ServiceLogRule/1",
+            "Definition": .string(String(decoding: definition.serialized(), as: UTF8.self)),
+            "ManagedRule": true,
+        ]
+    }
+
+    private static func count(_ name: String, _ input: JSONValue, in range: ClosedRange<Int>)
+        throws(ServiceFailure) -> Int?
+    {
+        guard let given = input[name] else { return nil }
+        guard let count = given.int, range.contains(count) else {
+            throw Self.invalid("\(name) must be from \(range.lowerBound) to \(range.upperBound).")
+        }
+        return count
+    }
+
+    private static func invalid(_ message: String) -> ServiceFailure {
+        ServiceFailure("InvalidParameterValue", message)
+    }
+}
+
+extension HotKeys {
+    /// Merges, and keeps a few times as many as a report may name.
+    fileprivate mutating func gather(_ other: HotKeys) {
+        self.merge(other)
+        if self.count > 600 { self.trim(to: 300) }
+    }
+}

@@ -1,0 +1,111 @@
+import ClusterProcesses
+import CommandKit
+import ControlAPI
+import FISService
+import FaultModel
+import Faults
+import HTTPClient
+import JSON
+import Primitives
+import Topology
+
+/// What experiments need of a cluster: what there is to break, and the faults of `atoll fault`.
+@MainLoop struct FaultBench {
+    private let faults: FaultController
+    private var processes: Processes { self.faults.processes }
+    private var cluster: ClusterContext { self.faults.cluster }
+
+    init(of faults: FaultController) { self.faults = faults }
+
+    /// No fault is injected or healed any more.
+    var isClosed: Bool { self.cluster.isStopping }
+
+    // MARK: What there is
+
+    func inventory(of region: String, withTables: Bool) async throws(FaultError) -> Inventory {
+        let zones = self.processes.members.filter { $0.region == region }.map {
+            region + $0.node.zone
+        }
+        var inventory = Inventory(
+            region: region,
+            among: self.cluster.regionNames,
+            zones: Set(zones).sorted()
+        )
+        guard withTables else { return inventory }
+        // Nodes are asked, not the endpoint: that may be broken, and counts who asks.
+        for node in self.processes.members where node.region == region && node.answers {
+            guard let tables = await self.globalTables(at: node.port, in: region) else { continue }
+            inventory.globalTables = tables
+            return inventory
+        }
+        throw FaultError("cannot list tables: no node in \(region) responds")
+    }
+
+    private func globalTables(
+        at port: UInt16,
+        in region: String
+    ) async -> [(name: String, tags: [Tag])]? {
+        let answer = await self.cluster.http.send(.status(of: port, timeoutMilliseconds: 10_000))
+        guard let status = try? answer.get().json, status["ready"]?.bool == true else { return nil }
+        var tables: [(name: String, tags: [Tag])] = []
+        for table in status.list("tables")
+        where table.list("replicas").count > 1 && table["status"]?.string != "DELETING" {
+            let name = table["name"]?.string ?? ""
+            guard let tags = await self.tags(of: name, in: region) else { return nil }
+            tables.append((name, tags))
+        }
+        return tables
+    }
+
+    /// Nil when no node tells; a table that comes or goes just now has none.
+    private func tags(of table: String, in region: String) async -> [Tag]? {
+        let questions = self.processes.regionQuestions
+        var question: JSONValue = ["ResourceArn": .string(Inventory.arn(of: table, in: region))]
+        var tags: [Tag] = []
+        repeat {
+            guard let page = await questions.ask("ListTagsOfResource", question, in: region),
+                [nil, "ResourceNotFoundException"].contains(page.errorName)
+            else { return nil }
+            tags += page.list("Tags").map {
+                Tag($0["Key"]?.string ?? "", $0["Value"]?.string ?? "")
+            }
+            question["NextToken"] = page["NextToken"]
+        } while question["NextToken"] != nil
+        return tags
+    }
+
+    // MARK: Faults
+
+    /// Returns when the fault is verified; it starts only if `isWanted` returns true then.
+    func inject(
+        _ disruption: Disruption,
+        lasting span: Nanoseconds,
+        isWanted: @escaping @MainLoop () -> Bool
+    ) async throws(FaultError) -> ActiveFault {
+        var request = FaultRequest(Self.spec(disruption))
+        request.timing.forMs = max(1, span / 1_000_000)
+        // FIS applies the time scale itself.
+        request.timing.isUnscaled = true
+        return try await self.faults.scheduler.inject(request, isWanted: isWanted)
+    }
+
+    func heal(_ fault: ActiveFault) async { _ = await self.faults.scheduler.heal([fault]) }
+
+    private static func spec(_ disruption: Disruption) -> FaultSpec {
+        switch disruption {
+        case .pauseReplication(let tables, let region):
+            .pauseReplication(.init { ($0.a, $0.tables) = (region, tables) })
+        case .silence(let region): .endpoint(.init { ($0.region, $0.shape) = (region, "silent") })
+        case .isolate(let zone): .partition(.init { ($0.a, $0.b) = (zone, "rest") })
+        case .cut(let one, let other): .partition(.init { ($0.a, $0.b) = (one, other) })
+        case .errors(let plan, let region):
+            .endpoint(
+                .init {
+                    ($0.region, $0.shape, $0.error) = (region, "errors", .string(plan.error))
+                    ($0.operations, $0.table) = (plan.operations, plan.table)
+                    $0.sharePpm = UInt64(plan.percentage) * 10_000
+                }
+            )
+        }
+    }
+}

@@ -1,0 +1,143 @@
+public import AWSProtocols
+import ClusterFiles
+import ClusterProcesses
+public import CommandKit
+public import ControlAPI
+import HTTPClient
+import JSON
+public import KMSService
+public import Primitives
+import Topology
+
+/// Hosts KMS in every region, and sees to it that nodes and backups know what it has.
+@MainLoop public final class KeyHost: ServiceHost {
+    public let signingName = "kms"
+    private let context: ServiceContext
+    private let processes: Processes
+    private var cluster: ClusterContext { self.processes.cluster }
+    private let backups: BackupHost
+    private lazy var archivist = Archivist(self, self.context, self.processes, self.backups)
+    public private(set) var regions: [RegionKeys]
+    /// Counts the changes of what nodes are to know.
+    private var revision = 0
+    /// By node, the one that it has read; a process that starts reads the last by itself.
+    private var told: [String: Int] = [:]
+    private var isCatchingUp = false
+    /// Nodes know only what is in the file.
+    private var isSaved = true
+
+    init(_ context: ServiceContext, _ processes: Processes, _ backups: BackupHost) {
+        self.context = context
+        self.processes = processes
+        self.backups = backups
+        let saved = context.shelf.load(RegionKeys.shelfName) ?? [:]
+        self.regions = RegionKeys.all(saved: saved)
+        processes.hosts?.keys = SavedKeys(saved)
+        processes.hosts?.onNewerKeys = { [unowned self] in self.adopt($0) }
+        backups.keys = KeyBook(self.regions)
+    }
+
+    subscript(region: String) -> RegionKeys {
+        get { self.regions.first { $0.region == region } ?? RegionKeys(region: region) }
+        set {
+            guard newValue != self[region] else { return }
+            self.keep(self.regions.filter { $0.region != region } + [newValue])
+        }
+    }
+
+    /// Goes on with those of another supervisor.
+    public func adopt(_ keys: SavedKeys) {
+        self.processes.hosts?.keys = keys
+        self.keep(RegionKeys.all(saved: keys.json))
+    }
+
+    private func keep(_ regions: [RegionKeys]) {
+        self.regions = regions
+        let saved = RegionKeys.saved(regions)
+        let shared = self.processes.hosts?.keys.replaced(by: saved, at: TimeText.now)
+        self.isSaved = self.context.shelf.save(shared?.json ?? saved, as: RegionKeys.shelfName)
+        if self.isSaved, let shared { self.processes.hosts?.keys = shared }
+        let book = KeyBook(regions)
+        if book != self.backups.keys { self.revision += 1 }
+        self.backups.keys = book
+    }
+
+    public func answer(_ call: ServiceCall) async -> ServiceReply {
+        let (time, before) = (self.cluster.topology.tables.time, self.backups.keys)
+        let former = self.regions
+        let output: JSONValue
+        do throws(ServiceFailure) {
+            guard let input = call.json else {
+                throw ServiceFailure("SerializationException", "The request cannot be read.")
+            }
+            if ["DisableKey", "ScheduleKeyDeletion"].contains(call.operation) {
+                try self.checkVersions()
+            }
+            output = try self[call.region].answer(call.operation, input, time, at: self.context.now)
+            guard self.isSaved || self.regions == former else {
+                self.keep(former)
+                let text = "The keys could not be saved, so nothing was changed."
+                throw ServiceFailure("KMSInternalException", text, status: 500)
+            }
+        } catch {
+            return ServiceReply(error, .json11)
+        }
+        for (key, loss) in self.backups.keys.losses where loss != before.losses[key] {
+            self.context.note("\(key) is \(loss.until == nil ? loss.cause.rawValue : "Enabled")")
+        }
+        // A key can be named by a table as soon as its client has heard of it.
+        if self.backups.keys != before { await self.tell() }
+        return ServiceReply(output, .json11)
+    }
+
+    /// A replica without its key is denied, which makes records that earlier binaries cannot read.
+    private func checkVersions() throws(ServiceFailure) {
+        let older = self.processes.members.map(\.name).first {
+            self.processes.programs.program(of: $0).formats.newest < Formats.longRules
+        }
+        guard let older else { return }
+        let text =
+            "Node \(older) runs an Atoll version without KMS; finish the upgrade: atoll "
+            + "cluster upgrade"
+        throw ServiceFailure("UnsupportedOperationException", text)
+    }
+
+    public func tick(now: WallTime) {
+        // What was made in a region leaves with it.
+        let present = self.regions.filter { self.context.regions().contains($0.region) }
+        if present.count < self.regions.count || !self.isSaved { self.keep(present) }
+        for region in present.map(\.region) {
+            for key in self[region].advance(to: now) { self.context.note("\(key) is Deleted") }
+            self.archivist.look(at: region)
+        }
+        guard !self.isCatchingUp, !self.behind.isEmpty else { return }
+        self.isCatchingUp = true
+        MainLoop.start {
+            await self.tell()
+            self.isCatchingUp = false
+        }
+    }
+
+    private var behind: [NodeProcess] {
+        guard self.isSaved else { return [] }
+        return self.processes.members.filter {
+            $0.answers && self.told[$0.name] ?? 0 < self.revision
+        }
+    }
+
+    /// Has the nodes read the file again; one that is frozen, or too busy, is told later.
+    public func tell() async {
+        let (nodes, revision) = (self.behind, self.revision)
+        await self.processes.hosts?.tell(nodes.map(\.index))
+        let requests = nodes.map {
+            HTTPClient.Request("POST", "/_atoll/keys", port: $0.port, body: [:])
+        }
+        for (node, result) in zip(nodes, await self.cluster.http.gather(requests)) {
+            // An earlier binary has no such page, and never will.
+            guard let status = try? result.get().status, [200, 404].contains(status) else {
+                continue
+            }
+            self.told[node.name] = max(self.told[node.name] ?? 0, revision)
+        }
+    }
+}

@@ -1,0 +1,97 @@
+public import ClusterFiles
+public import CommandKit
+public import ControlAPI
+public import ControlServer
+public import Dashboard
+public import EventLoop
+public import HTTPClient
+public import Topology
+
+/// The environment that the supervisor's components share.
+///
+/// It refers to no component, so a test can build one from a topology and run a component alone.
+@MainLoop public final class ClusterContext {
+    public let loop: EventLoop
+    public let http: HTTPClient
+    public let options: SupervisorOptions
+    public let style: TextStyle
+    /// When the supervisor started, on the loop's clock.
+    public let startedAt: UInt64
+    public let membership: Membership
+    public let store: ClusterStore
+    public let run = RunState()
+    public let log = EventLog()
+
+    public init(
+        _ file: Topology,
+        _ ports: ClusterPorts,
+        _ options: SupervisorOptions,
+        style: TextStyle,
+        on loop: EventLoop
+    ) {
+        (self.loop, self.options, self.style) = (loop, options, style)
+        self.http = HTTPClient(loop)
+        self.startedAt = loop.now
+        self.membership = Membership(file, options.admission.charter, ports)
+        self.store = ClusterStore(options, self.membership, self.log, style: style, on: loop)
+    }
+
+    public var directory: ClusterDirectory { self.store.directory }
+    public var phase: ClusterState.Phase { self.run.phase }
+    public var isStopping: Bool { self.run.stopping.isOpen }
+    public var file: Topology { self.membership.file }
+    public var charter: Charter { self.membership.charter }
+    public var topology: Topology { self.membership.topology }
+    public var ports: ClusterPorts { self.membership.ports }
+    public var revision: Int { self.membership.revision }
+    public var changeTurn: Turnstile { self.membership.changeTurn }
+    /// The names of the regions that have not been removed.
+    public var regionNames: [String] { self.topology.presentRegions.map(\.name) }
+    public var scheme: String { self.topology.security.tls == .off ? "http" : "https" }
+
+    public func standing(of node: NodeProcess) -> Charter.NodeStanding {
+        self.charter.nodes[node.index].standing
+    }
+
+    /// Prints a line to the log.
+    public func say(_ text: String) { self.log.print(text) }
+
+    /// Logs an event, and keeps it for `atoll status` and the dashboard.
+    public func note(
+        _ text: String,
+        at time: UInt64? = nil,
+        _ kind: FilmEvent.Kind = .note,
+        of fault: String? = nil
+    ) {
+        self.log.add(.init(at: time ?? self.loop.now, kind: kind, text: text, fault: fault))
+    }
+
+    /// Rejects a request that names no region, or an unknown one.
+    public func check(regions: [String]) throws(APIError) {
+        let known = self.regionNames
+        let others = "; regions are " + known.joined(separator: ", ")
+        guard !regions.isEmpty else { throw APIError(400, "no region given" + others) }
+        guard let unknown = regions.first(where: { !known.contains($0) }) else { return }
+        let clause = Suggestion.clause(for: unknown, among: known, otherwise: others)
+        throw APIError(400, "there is no region \(unknown)" + clause)
+    }
+
+    public func unknown(_ regions: [String]) -> ControlAnswer? {
+        do throws(APIError) {
+            try self.check(regions: regions)
+            return nil
+        } catch {
+            return ControlAnswer(error.status, error.json)
+        }
+    }
+
+    /// The commands that discard a region's data and start it again.
+    public func renewal(of region: String) -> String {
+        let start = self.options.start.line(
+            without: StartCommand.aboutData,
+            // Nodes on other hosts can only be erased all together.
+            adding: [self.file.hasHosts ? ("--fresh", "") : ("--fresh-region", region)]
+        )
+        return "atoll down\(ClusterDirectory.choice(of: self.options.cluster)); \(start)"
+    }
+}

@@ -1,0 +1,118 @@
+public import ClusterFiles
+public import CommandKit
+import Dashboard
+import EventLoop
+import Glibc
+import Topology
+
+/// Owns the cluster's directory, in which users can edit and delete files while the cluster runs.
+@MainLoop public final class ClusterStore {
+    public let directory: ClusterDirectory
+    private let options: SupervisorOptions
+    private let membership: Membership
+    private let log: EventLog
+    private let style: TextStyle
+    private let loop: EventLoop
+    private var keyKeepers: [KeyKeeper] = []
+
+    init(
+        _ options: SupervisorOptions,
+        _ membership: Membership,
+        _ log: EventLog,
+        style: TextStyle,
+        on loop: EventLoop
+    ) {
+        self.directory = ClusterDirectory(cluster: options.cluster)
+        (self.options, self.membership, self.log) = (options, membership, log)
+        (self.style, self.loop) = (style, loop)
+    }
+
+    private var topology: Topology { self.membership.topology }
+
+    /// Whether the directory was deleted or replaced, so that nothing may be written to its path.
+    var hasLostDirectory: Bool { self.options.lock.hasLost(self.directory) }
+
+    public var locks: Locks { Locks(directory: self.directory, settings: self.topology.security) }
+
+    public func prepareDirectory() throws(ClusterError) {
+        self.warnOfChangedSecurity()
+        do throws(FileError) {
+            let admission = self.options.admission
+            if admission.beginsAnew {
+                // A cluster also starts empty when its tables or its nodes' data are gone.
+                try self.directory.discardData(keepingBackups: !self.options.start.isFresh)
+            }
+            try self.saveCharter()
+            for node in admission.discarded {
+                try self.directory.discard(self.directory.nodeDirectory(node))
+            }
+            self.membership.fileText = try Files.read(self.topology.path)
+        } catch {
+            throw ClusterError(error)
+        }
+        try self.locks.prepare()
+        self.keyKeepers = self.locks.keepers
+    }
+
+    /// Warns when a start changes the security settings of existing data.
+    private func warnOfChangedSecurity() {
+        guard !self.options.admission.beginsAnew,
+            let former = try? Topology.load(
+                nameOrPath: self.directory.topologyFile,
+                defaultName: self.options.cluster
+            ).security, !former.isOff, former != self.topology.security
+        else { return }
+        self.log.print(
+            self.style.yellow("warning: ")
+                + "security was: \(former.text); from now on: \(self.topology.security.text)"
+        )
+    }
+
+    public func saveCharter() throws(FileError) {
+        let (bytes, path) = (Array(self.membership.charter.text.utf8), self.directory.charterFile)
+        guard self.topology.durability == .disk else { return try self.keep(bytes, at: path) }
+        try Files.keep(bytes, in: path)
+    }
+
+    /// Restores the files that a process reads when it starts or reloads.
+    public func prepareFiles(of node: NodeProcess? = nil) throws(ClusterError) {
+        guard !self.hasLostDirectory else { throw self.lossOfDirectory }
+        for place in self.keyKeepers.indices {
+            guard let news = self.keyKeepers[place].keep() else { continue }
+            self.log.add(.init(at: self.loop.now, kind: .node, text: self.style.red(news)))
+        }
+        do throws(FileError) {
+            try self.saveCharter()
+            try self.keep(self.membership.fileText, at: self.directory.topologyFile)
+            if let node { try Files.createDirectory(self.directory.nodeDirectory(node.name)) }
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+
+    /// Writes a file only if it differs, so that an unchanged file needs no free space.
+    public func keep(_ bytes: [UInt8], at path: String) throws(FileError) {
+        guard Files.size(path) != bytes.count || (try? Files.read(path)) != bytes else { return }
+        try Files.write(bytes, to: path)
+    }
+
+    /// Returns the store for the resources that users define through other AWS services.
+    public func makeShelf() -> ServiceShelf {
+        ServiceShelf(
+            folder: self.directory.services,
+            isSynced: self.topology.durability == .disk,
+            isOurs: { !self.hasLostDirectory },
+            warn: {
+                let text = self.style.yellow("warning: ") + $0
+                self.log.add(.init(at: self.loop.now, kind: .note, text: text))
+            }
+        )
+    }
+
+    var lossOfDirectory: ClusterError {
+        ClusterError(
+            "\(self.directory.path) was deleted, moved or replaced, so the cluster is stopping",
+            hint: "Start it again: \(self.options.start.line(without: StartCommand.aboutData))"
+        )
+    }
+}

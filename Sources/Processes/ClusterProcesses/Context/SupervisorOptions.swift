@@ -1,0 +1,52 @@
+public import ClusterFiles
+public import CommandKit
+public import EventLoop
+public import Primitives
+import Topology
+public import Tracing
+
+/// The options of `atoll up`.
+public struct SupervisorOptions: Sendable {
+    public var cluster: String
+    /// The membership under which the stored data continues, or a new cluster begins.
+    public var admission: Admission
+    /// The lock on the cluster's directory.
+    public var lock: DirectoryLock
+    /// The command line of this start.
+    public var start: StartCommand
+    public var portOffset: Int
+    /// This binary, which the gateway runs too, and the nodes until they are upgraded.
+    public var program = Program.ownPath
+    /// Where the history is recorded, as an absolute path.
+    public var recording: Recording?
+    /// The address on which clients can connect.
+    public var address = ListenAddress.loopback
+    /// Whether everything ends when standard input closes.
+    public var diesWithParent = false
+    /// The replication delay, which overrides the topology file.
+    public var replication: ReplicationDelay?
+    /// The `global-endpoint` setting, which overrides the topology file.
+    public var routing: String?
+    /// The time scale, which overrides the topology file.
+    public var time: TimeScale?
+    /// Where gateway and nodes send spans.
+    public var traces: TraceSettings?
+    /// Whether `--immediate` overrides the topology file.
+    public var isImmediate = false
+    /// The options that `atoll local` passes on to the gateway; empty for any other start.
+    public var localWords: [String] = []
+    /// How long a process has to exit before it is killed.
+    public var graceMilliseconds: UInt64 = 5_000
+    public var readyMilliseconds: UInt64 = 60_000
+
+    public init(
+        cluster: String,
+        admission: Admission,
+        lock: DirectoryLock,
+        start: StartCommand,
+        portOffset: Int
+    ) {
+        (self.cluster, self.admission, self.lock) = (cluster, admission, lock)
+        (self.start, self.portOffset) = (start, portOffset)
+    }
+}

@@ -1,0 +1,67 @@
+public import ClusterFiles
+public import CommandKit
+public import JSON
+
+/// The processes of one DAX cluster, and what they said at the latest look.
+@MainLoop public final class DaxCluster {
+    public private(set) var plan: DaxPlan
+    public private(set) var nodes: [DaxProcess]
+    /// Counts the changes of the plan, which processes have to read.
+    public private(set) var revision = 0
+
+    init(_ plan: DaxPlan) {
+        self.plan = plan
+        self.nodes = plan.nodes.map { DaxProcess($0) }
+    }
+
+    /// Takes on a later plan; returns the nodes that it has no more.
+    public func follow(_ plan: DaxPlan) -> [DaxProcess] {
+        guard plan != self.plan else { return [] }
+        let former = self.nodes
+        self.plan = plan
+        self.revision += 1
+        self.nodes = plan.nodes.map { node in
+            let process = former.first { $0.name == node.name } ?? DaxProcess(node)
+            process.node = node
+            return process
+        }
+        return former.filter { old in !self.nodes.contains { $0 === old } }
+    }
+
+    /// Who says that it is the primary; of two the later.
+    public var primary: DaxProcess? {
+        self.nodes.filter { $0.status?["role"] == "primary" }.max {
+            $0.status?["term"]?.uint64 ?? 0 < $1.status?["term"]?.uint64 ?? 0
+        }
+    }
+
+    /// Whether a node goes by the present plan, and follows the primary.
+    public func serves(_ node: DaxProcess) -> Bool {
+        node.revision == self.revision && node.primary != nil
+            && node.primary == self.primary?.node.place
+    }
+
+    public var json: JSONValue {
+        var json = self.plan.json
+        json["primary"] = self.primary.map { .string($0.name) } ?? .null
+        json["nodes"] = .array(self.nodes.map(\.json))
+        return json
+    }
+
+    public var state: ClusterState.Cache {
+        ClusterState.Cache(
+            name: self.plan.name,
+            region: self.plan.region,
+            port: self.plan.port,
+            nodes: self.nodes.map {
+                ClusterState.Node(
+                    name: $0.name,
+                    region: self.plan.region,
+                    zone: $0.node.zone,
+                    port: $0.port,
+                    pid: $0.pid
+                )
+            }
+        )
+    }
+}

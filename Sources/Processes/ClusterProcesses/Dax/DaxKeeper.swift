@@ -1,0 +1,261 @@
+public import ClusterFiles
+public import CommandKit
+import EventLoop
+public import FaultModel
+import Glibc
+import HTTPClient
+public import JSON
+import Primitives
+
+/// Keeps the nodes of all DAX clusters running as their plans say, unless a fault holds them.
+///
+/// A node that ends by itself is started again: unlike a node of the database it has no data that
+/// somebody might want to look at first.
+@MainLoop public final class DaxKeeper {
+    /// What it has of the supervisor.
+    public struct Surroundings {
+        /// For configurations and logs.
+        public let folder: String
+        public let isClosedInside: Bool
+        /// The binary to start; throws when the directory is not the cluster's any more.
+        public let program: () throws(ClusterError) -> String
+        public let hold: (DaxPlan.Node) -> ProcessEffect?
+        /// A node is in no plan any more.
+        public let left: (DaxPlan.Node) -> Void
+        public let note: (String) -> Void
+        /// A process has come or gone.
+        public let changed: () -> Void
+    }
+
+    /// In the order of their regions, the topology's first.
+    public private(set) var clusters: [DaxCluster] = []
+    /// Of no plan any more, and perhaps not gone yet.
+    private var dismissed: [DaxProcess] = []
+    private var isStopping = false
+    private let surroundings: Surroundings
+    private let loop: EventLoop
+    private let http: HTTPClient
+
+    private static let patience: Nanoseconds = .seconds(30)
+
+    init(_ surroundings: Surroundings, on loop: EventLoop) {
+        self.surroundings = surroundings
+        self.loop = loop
+        self.http = HTTPClient(loop)
+    }
+
+    public var isEmpty: Bool { self.clusters.isEmpty }
+    public var nodes: [DaxProcess] { self.clusters.flatMap(\.nodes) }
+
+    // MARK: Processes
+
+    /// Makes these the clusters of one origin.
+    public func keep(_ plans: [DaxPlan], from origin: DaxPlan.Origin) {
+        let former = self.clusters.filter { $0.plan.origin == origin }
+        guard former.count != plans.count || !former.allSatisfy({ plans.contains($0.plan) })
+        else { return }
+        self.dismissed.removeAll { $0.pid == nil }
+        let earlier = self.dismissed.count
+        for cluster in former {
+            if let plan = plans.first(where: { $0.label == cluster.plan.label }) {
+                self.dismissed += cluster.follow(plan)
+                continue
+            }
+            self.dismissed += cluster.nodes
+            self.clusters.removeAll { $0 === cluster }
+            // What stays only takes room.
+            try? Files.remove(self.folder(of: cluster.plan))
+        }
+        for plan in plans where !former.contains(where: { $0.plan.label == plan.label }) {
+            self.clusters.append(DaxCluster(plan))
+        }
+        self.clusters.sort { ($0.plan.database, $0.plan.label) < ($1.plan.database, $1.plan.label) }
+        for process in self.dismissed[earlier...] { self.surroundings.left(process.node) }
+        for node in self.dismissed { node.kill() }
+        self.settle()
+    }
+
+    /// Kills, stops, continues and starts processes as plans and faults say, all at one instant.
+    public func settle() {
+        guard !self.isStopping else { return }
+        for cluster in self.clusters {
+            for node in cluster.nodes {
+                let hold = self.surroundings.hold(node.node)
+                if hold == .killed { node.kill() } else { node.setStopped(hold == .stopped) }
+                // Who is going may still have the port.
+                guard hold == nil, node.pid == nil, node.restsUntil <= self.loop.now,
+                    !self.dismissed.contains(where: \.isEnding)
+                else { continue }
+                do throws(ClusterError) {
+                    try self.start(node, of: cluster)
+                } catch {
+                    self.fail(node, error.message)
+                }
+            }
+        }
+        self.surroundings.changed()
+    }
+
+    private func start(_ node: DaxProcess, of cluster: DaxCluster) throws(ClusterError) {
+        let program = try self.surroundings.program()
+        let file = try self.write(cluster.plan)
+        let path = "\(self.folder(of: cluster.plan))/\(node.name).log"
+        let logStart = Files.size(path)
+        let arguments = ["dax-node", file, "--place", "\(node.node.place)", "--die-with-parent"]
+        node.revision = cluster.revision
+        do throws(LoopError) {
+            let log = try Files.openLog(path)
+            defer { close(log) }
+            let command = ChildProcess.Command(program, arguments, output: log)
+            try node.start(command, on: self.loop) { [unowned self] wasKilled in
+                guard !wasKilled else { return self.settle() }
+                let how = node.lastExit ?? "?"
+                let said = how.hasPrefix("killed") ? nil : Files.lastLine(path, after: logStart)
+                let words = said.map { $0.hasPrefix("atoll: ") ? $0.dropFirst(7) : $0[...] }
+                self.fail(node, how + (words.map { ": \($0)" } ?? ""))
+            }
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+
+    private func fail(_ node: DaxProcess, _ reason: String) {
+        guard !self.isStopping else { return }
+        let pause = node.fail(reason, at: self.loop.now)
+        let when = pause == 0 ? "now" : "in \(Figures.duration(pause))"
+        self.surroundings.note("\(node.name) exited: \(reason); restarting \(when)")
+        self.surroundings.changed()
+        // Timers count in whole milliseconds, and this one must not come early.
+        self.loop.timer(afterNanoseconds: pause + .milliseconds(2)) { self.settle() }
+    }
+
+    /// Returns once all processes that were killed are gone.
+    public func waitForEnds() async {
+        while (self.nodes + self.dismissed).contains(where: \.isEnding) {
+            await self.loop.sleep(milliseconds: 2)
+        }
+    }
+
+    public func stop() async {
+        self.isStopping = true
+        for node in self.nodes { node.kill() }
+        await self.waitForEnds()
+    }
+
+    // MARK: Files
+
+    private func folder(of plan: DaxPlan) -> String { self.surroundings.folder + "/" + plan.label }
+
+    /// Returns the path of the configuration.
+    private func write(_ plan: DaxPlan) throws(ClusterError) -> String {
+        let lists = self.folder(of: plan) + "/attribute-lists"
+        let isClosed = self.surroundings.isClosedInside
+        let bytes = plan.configuration(lists: lists, isClosedInside: isClosed).serialized()
+        let path = self.folder(of: plan) + "/configuration.json"
+        do throws(FileError) {
+            try Files.createDirectory(self.folder(of: plan))
+            if (try? Files.read(path)) != bytes { try Files.write(bytes, to: path) }
+        } catch {
+            throw ClusterError(error)
+        }
+        return path
+    }
+
+    /// Has processes read their plan, if it has changed; who does not answer is told next time.
+    public func brief() async {
+        for cluster in self.clusters {
+            let revision = cluster.revision
+            let behind = cluster.nodes.filter { $0.answers && $0.revision < revision }
+            guard !behind.isEmpty, (try? self.surroundings.program()) != nil,
+                (try? self.write(cluster.plan)) != nil
+            else { continue }
+            let results = await self.http.gather(
+                behind.map { .init("POST", "/_atoll/reload", port: $0.port, body: [:]) }
+            )
+            for (node, result) in zip(behind, results) where (try? result.get().status) == 200 {
+                node.revision = max(node.revision, revision)
+            }
+        }
+    }
+
+    /// Once a second: starts and tells whom that has failed for.
+    public func catchUp() {
+        guard !self.isEmpty else { return }
+        self.settle()
+        MainLoop.start { await self.brief() }
+    }
+
+    // MARK: Looks
+
+    /// Asks nodes for a page, all at once; nil for those that are dead, frozen or silent.
+    public func ask(_ nodes: [DaxProcess], _ target: String) async -> [JSONValue?] {
+        let asked = nodes.indices.filter { nodes[$0].answers }
+        let results = await self.http.gather(
+            asked.map { .init("GET", target, port: nodes[$0].port, timeoutMilliseconds: 1_000) }
+        )
+        var answers = [JSONValue?](repeating: nil, count: nodes.count)
+        for (index, result) in zip(asked, results) { answers[index] = result.okJSON }
+        return answers
+    }
+
+    /// Has every node of these clusters say how it stands.
+    public func look(at clusters: [DaxCluster]) async {
+        let nodes = clusters.flatMap(\.nodes)
+        let pids = nodes.map(\.pid)
+        for (index, status) in await self.ask(nodes, "/_atoll/status").enumerated() {
+            nodes[index].hear(status, of: pids[index])
+        }
+    }
+
+    /// The clusters of `GET /v1/dax`.
+    public func report() async -> [JSONValue] {
+        await self.look(at: self.clusters)
+        return self.clusters.map(\.json)
+    }
+
+    /// Waits until every node of these clusters that no fault holds follows their primary.
+    public func waitUntilServing(_ clusters: [DaxCluster]) async throws(ClusterError) {
+        let deadline = self.loop.now + Self.patience
+        let known = clusters.flatMap(\.nodes).map { (node: $0, failures: $0.failures) }
+        let hint = "Logs: \(self.surroundings.folder)/*/*.log"
+        while true {
+            await self.brief()
+            await self.look(at: clusters)
+            let waiting = self.clusters.filter { one in clusters.contains { $0 === one } }
+                .flatMap { cluster in cluster.nodes.filter { !cluster.serves($0) } }
+                .filter { self.surroundings.hold($0.node) == nil }
+            guard !waiting.isEmpty else { return }
+            guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
+            // Once may be somebody's doing; twice it is the node's own.
+            if let node = known.first(where: { $0.node.failures > $0.failures + 1 })?.node {
+                let reason = node.lastExit ?? "?"
+                throw ClusterError("\(node.name) exited during startup: \(reason)", hint: hint)
+            }
+            guard self.loop.now < deadline else {
+                let names = waiting.map(\.name).joined(separator: ", ")
+                throw ClusterError(
+                    "timed out waiting for \(names) to follow a DAX primary",
+                    hint: hint
+                )
+            }
+            await self.loop.sleep(milliseconds: 20)
+        }
+    }
+
+    /// What is not as the plans say, for `atoll heal --all`.
+    public func leftovers() async -> [String] {
+        let stopped = self.nodes.compactMap { node -> String? in
+            guard let pid = node.pid, ProcessTable.isStopped(pid) else { return nil }
+            return "\(node.name) is stopped; to resume it: kill -CONT \(pid)"
+        }
+        guard stopped.isEmpty, !self.isEmpty else { return stopped }
+        for node in self.nodes { node.wake() }
+        self.settle()
+        do throws(ClusterError) {
+            try await self.waitUntilServing(self.clusters)
+            return []
+        } catch {
+            return [error.message]
+        }
+    }
+}

@@ -1,0 +1,213 @@
+public import CommandKit
+import EventLoop
+import Glibc
+import HTTPClient
+public import JSON
+public import Primitives
+
+/// Runs the gateway, and starts it again when it ends although nobody asked it to.
+///
+/// A gateway that ends before it has ever served is not started again: then `atoll up` has failed.
+@MainLoop public final class GatewayKeeper {
+    public enum Condition: String {
+        /// Its process runs and does not answer yet.
+        case starting
+        case ready
+        case dead
+    }
+
+    /// An end that nobody asked for.
+    public struct End {
+        /// `killed by signal 9`.
+        public var how: String
+        public var at: UInt64
+        /// Before the next start.
+        public var pause: Nanoseconds
+        /// With those right before it.
+        var inARow: Int
+    }
+
+    /// What the supervisor tells people.
+    public enum Event {
+        case ended(End)
+        case cannotStart(ClusterError)
+        /// The gateway of an earlier end has been replaced.
+        case servesAgain(after: Nanoseconds, End)
+        /// It records no more, and serves on.
+        case historyEnded(String)
+    }
+
+    public private(set) var condition = Condition.dead
+    public private(set) var lastEnd: End?
+    /// Starts that followed an end.
+    private(set) var restarts = 0
+    /// Why its history ended early, behind which no later process may go on.
+    public private(set) var historyFailure: String?
+    private var child: ChildProcess?
+    private var startedAt: UInt64 = 0
+    private var policy = RestartPolicy()
+    private var nextStart: (timer: LoopTimer, at: UInt64)?
+    private var hasServed = false
+    private var isStopping = false
+
+    private let port: UInt16
+    private let loop: EventLoop
+    private let http: HTTPClient
+    private let launch: (_ onExit: @escaping (String) -> Void) throws(ClusterError) -> ChildProcess
+    private let tell: (Event) -> Void
+
+    /// - Parameters:
+    ///   - port: where it answers for all regions.
+    ///   - loop: the supervisor's loop.
+    ///   - launch: starts a process with all that is in force; its argument is told how it ended.
+    ///   - tell: hears of what nobody asked for.
+    init(
+        port: UInt16,
+        on loop: EventLoop,
+        launch: @escaping (@escaping (String) -> Void) throws(ClusterError) -> ChildProcess,
+        tell: @escaping (Event) -> Void
+    ) {
+        self.port = port
+        self.loop = loop
+        self.http = HTTPClient(loop)
+        self.launch = launch
+        self.tell = tell
+    }
+
+    public var pid: Int32? { self.child?.pid }
+
+    public func start() throws(ClusterError) {
+        precondition(self.child == nil, "the gateway runs already")
+        self.nextStart?.timer.cancel()
+        self.nextStart = nil
+        self.startedAt = self.loop.now
+        self.child = try self.launch { [unowned self] in self.ended($0) }
+        self.condition = .starting
+        MainLoop.start { await self.watchStart() }
+    }
+
+    /// Asks the new process until it answers or ends.
+    private func watchStart() async {
+        let pid = self.pid
+        while let pid, self.pid == pid, !self.isStopping {
+            let result = await self.http.send(.status(of: self.port))
+            if case .success(let answer) = result, answer.status == 200 {
+                guard self.pid == pid else { return }
+                self.condition = .ready
+                self.hasServed = true
+                if let end = self.lastEnd {
+                    self.tell(.servesAgain(after: self.loop.now - end.at, end))
+                }
+                return await self.watchHistory(of: pid)
+            }
+            await self.loop.sleep(milliseconds: 5)
+        }
+    }
+
+    /// Asks whether it still records: once it is dead, nobody can tell.
+    private func watchHistory(of pid: Int32) async {
+        while self.pid == pid, !self.isStopping {
+            if case .success(let answer) = await self.http.send(.status(of: self.port)) {
+                guard let history = answer.json?["history"], history != .null else { return }
+                if let failure = history["error"]?.string {
+                    self.historyFailure = failure
+                    return self.tell(.historyEnded(failure))
+                }
+            }
+            await self.loop.sleep(milliseconds: 1_000)
+        }
+    }
+
+    private func ended(_ how: String) {
+        self.child = nil
+        self.condition = .dead
+        guard !self.isStopping else { return }
+        let pause = self.policy.ended(after: self.loop.now - self.startedAt)
+        let end = End(how: how, at: self.loop.now, pause: pause, inARow: self.policy.endsInARow)
+        self.lastEnd = end
+        guard self.hasServed else { return }
+        self.tell(.ended(end))
+        self.startAgain(after: pause)
+    }
+
+    private func startAgain(after pause: Nanoseconds) {
+        guard pause == 0 else {
+            let timer = self.loop.timer(afterNanoseconds: pause) { self.startAgain(after: 0) }
+            self.nextStart = (timer, self.loop.now + pause)
+            return
+        }
+        guard self.child == nil, !self.isStopping else { return }
+        do throws(ClusterError) {
+            try self.start()
+            self.restarts += 1
+        } catch {
+            self.tell(.cannotStart(error))
+            self.startAgain(after: RestartPolicy.pauseMax)
+        }
+    }
+
+    /// Starts a gateway that waits for its next start, and waits until it serves; false when it
+    /// does not in time.
+    public func serves(withinMilliseconds patience: UInt64) async -> Bool {
+        let deadline = self.loop.now + patience * 1_000_000
+        if self.nextStart != nil { self.startAgain(after: 0) }
+        while self.condition != .ready {
+            guard self.loop.now < deadline, !self.isStopping else { return false }
+            await self.loop.sleep(milliseconds: 5)
+        }
+        return true
+    }
+
+    // MARK: The end
+
+    public func stop() {
+        self.isStopping = true
+        self.nextStart?.timer.cancel()
+        self.child?.closeInput()
+        self.signal(SIGTERM)
+    }
+
+    public func signal(_ number: Int32) {
+        // One that has just ended needs none.
+        try? self.child?.kill(number)
+    }
+
+    public func exited() async {
+        while self.child != nil { await self.loop.sleep(milliseconds: 5) }
+    }
+
+    // MARK: Telling
+
+    /// For `status`; a gateway that runs and says nothing is `silent`.
+    public func report() async -> JSONValue {
+        var json = self.json
+        guard self.condition == .ready else { return json }
+        if case .success(let answer) = await self.http.send(.status(of: self.port)) {
+            json["traces"] = answer.json?["traces"] ?? .null
+            return json
+        }
+        json = self.json
+        if self.condition == .ready { json["state"] = "silent" }
+        return json
+    }
+
+    /// What is known without asking it; times are relative, in milliseconds.
+    private var json: JSONValue {
+        let now = self.loop.now
+        return [
+            "state": .string(self.condition.rawValue),
+            "pid": self.pid.map { .integer($0) } ?? .null, "port": .integer(self.port),
+            "restarts": .integer(self.restarts),
+            "lastEnd": self.lastEnd.map { end in
+                [
+                    "how": .string(end.how), "agoMs": .integer((now - end.at) / 1_000_000),
+                    "inARow": .integer(end.inARow),
+                ]
+            } ?? .null,
+            "nextStartMs": self.nextStart.map {
+                .integer(($0.at - min($0.at, now)) / 1_000_000)
+            } ?? .null,
+        ]
+    }
+
+}

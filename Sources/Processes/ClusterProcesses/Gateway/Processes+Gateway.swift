@@ -1,0 +1,123 @@
+import ClusterFiles
+import CommandKit
+import Dashboard
+import EventLoop
+import FaultModel
+import Glibc
+import HTTPClient
+public import JSON
+import Primitives
+import Topology
+
+/// Starts the gateway with the active faults, and logs its exits and restarts.
+extension Processes {
+    func makeGatewayKeeper() -> GatewayKeeper {
+        GatewayKeeper(
+            port: self.cluster.ports.gateway,
+            on: self.cluster.loop,
+            launch: { [unowned self] (onExit) throws(ClusterError) in
+                try self.launchGateway(onExit)
+            },
+            tell: { [unowned self] in self.tell($0) }
+        )
+    }
+
+    private func launchGateway(
+        _ onExit: @escaping (String) -> Void
+    ) throws(ClusterError) -> ChildProcess {
+        try self.cluster.store.prepareFiles()
+        let program = try self.programs.file(toStart: .own)
+        do throws(LoopError) {
+            let log = try Files.openLog(self.cluster.directory.gatewayLog)
+            defer { close(log) }
+            var arguments = [
+                "gateway", "--topology", self.cluster.directory.topologyFile, "--port-offset",
+                "\(self.cluster.options.portOffset)", "--die-with-parent", "--charter",
+                self.cluster.directory.charterFile,
+            ]
+            self.briefing.gatewayRevision = self.cluster.revision
+            arguments += self.cluster.options.traces?.gatewayWords ?? []
+            if self.cluster.topology.security.hasDoor {
+                arguments += [
+                    "--keys", self.cluster.directory.keysFile, "--audit",
+                    self.cluster.directory.auditFile,
+                    "--certificates", self.cluster.directory.certificates,
+                ]
+            }
+            let address = self.cluster.options.address
+            if !address.isLoopback { arguments += ["--listen", address.text] }
+            if self.cluster.options.recording != nil, self.gateway.historyFailure == nil {
+                arguments += self.recordingWords
+            }
+            if let routing = self.cluster.options.routing {
+                arguments += ["--global-endpoint", routing]
+            }
+            if self.cluster.topology.routing != nil {
+                arguments += [
+                    "--routes", String(decoding: self.routes.orders.serialized(), as: UTF8.self),
+                ]
+            }
+            // From its first moment on: a request must not slip through before.
+            let faults = self.cluster.topology.presentRanks.filter {
+                self.plan.endpoint(of: $0) != .none
+            }.map { self.endpointSettings(of: $0) }
+            if !faults.isEmpty {
+                let json = JSONValue.array(faults).serialized()
+                arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
+            }
+            arguments += self.cluster.options.localWords
+            let command = ChildProcess.Command(program, arguments, output: log)
+            return try self.cluster.loop.spawn(command) { status, signal in
+                onExit(ChildProcess.end(status: status, signal: signal))
+            }
+        } catch {
+            throw ClusterError(
+                "cannot start the gateway: \(error.description)",
+                hint: ClusterError.hint(for: -error.code)
+            )
+        }
+    }
+
+    /// The body of the gateway's `POST /_atoll/endpoint`: all that is in force for a region.
+    public func endpointSettings(of region: Int) -> JSONValue {
+        let effect = self.plan.endpoint(of: region)
+        return [
+            "region": .string(self.cluster.topology.regions[region].name),
+            "refuse": .bool(effect.refuses), "silent": .bool(effect.isSilent),
+            "deliversInFlight": .bool(effect.inFlight == .deliver),
+            "error": effect.error.map { .string($0) } ?? .null,
+            "rules": .array(effect.partial.map(\.json)),
+            "latencyUs": .integer(effect.latency / 1_000),
+            "emptyRecord": .bool(effect.hasEmptyRecord),
+        ]
+    }
+
+    private func tell(_ event: GatewayKeeper.Event) {
+        switch event {
+        case .ended(let end):
+            var text = self.cluster.style.red("the gateway exited: \(end.how)")
+            if end.inARow > 1 { text += ", \(end.inARow) times in a row" }
+            let pause = end.pause == 0 ? "now" : "in \(Figures.duration(end.pause))"
+            self.cluster.note(
+                text + "; restarting \(pause)" + self.tail(self.cluster.directory.gatewayLog)
+            )
+        case .cannotStart(let error):
+            self.cluster.note(self.cluster.style.red(error.message) + "\n  " + error.hint, .gateway)
+        case .servesAgain(let elapsed, let end):
+            self.cluster.note("the gateway is back after \(Figures.duration(elapsed))", .gateway)
+            MainLoop.start {
+                await self.remark(
+                    "note",
+                    "the gateway exited (\(end.how)) and was restarted; requests in flight have "
+                        + "unknown outcomes"
+                )
+            }
+        case .historyEnded(let reason):
+            self.cluster.note(
+                self.cluster.style.red("history recording stopped: ")
+                    + "\(reason); requests are still served"
+            )
+        }
+        self.saveState()
+    }
+}

@@ -1,0 +1,157 @@
+public import CommandKit
+public import ControlAPI
+import EventLoop
+import HTTPClient
+import JSON
+public import Primitives
+
+/// A supervisor's line to the agent of one node: what it wishes, and what it has last heard.
+@MainLoop public final class AgentLink {
+    /// How the last question has fared.
+    public enum Contact: Equatable {
+        case unasked
+        case heard
+        /// Nobody listens there, so its node has ended too: it does not outlive its agent.
+        case gone
+        /// Nothing is known of it, for this reason.
+        case silent(String)
+        /// It answers, and takes no orders from here, for this reason.
+        case refusing(String)
+    }
+
+    /// One question that is lost is no silence.
+    private static let silenceMin: Nanoseconds = .seconds(2)
+    private static let patienceMilliseconds: UInt64 = 2_000
+    /// Until the way is measured, and allowed for.
+    private static let firstMilliseconds: UInt64 = 6_000
+    /// A deed may take its time: a disk is deleted.
+    private static let deedMilliseconds: UInt64 = 30_000
+    private static let roundTripsKept = 12
+
+    private unowned let desk: HostDesk
+    public let node: Int
+    public let host: String
+    public let port: UInt16
+    var wish = AgentOrder.Wish.running
+    public private(set) var contact = Contact.unasked
+    public private(set) var heardAt: UInt64?
+    public private(set) var report: AgentReport?
+    /// Its node's clock against the loop's, and its host's time of day against this machine's.
+    public private(set) var clock = ClockGauge()
+    private(set) var wall = ClockGauge()
+    /// Of the last answers.
+    private var roundTrips: [Nanoseconds] = []
+    private var sequence: UInt64 = 0
+    private var answered: UInt64 = 0
+
+    init(_ desk: HostDesk, node: Int, host: String, port: UInt16) {
+        self.desk = desk
+        self.node = node
+        self.host = host
+        self.port = port
+    }
+
+    /// The shortest of late: longer ones have waited for a processor.
+    public var roundTrip: Nanoseconds? { self.roundTrips.min() }
+
+    public var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
+
+    /// The supervisor that it obeys instead.
+    var rival: String? {
+        guard case .refusing(let reason) = self.contact else { return nil }
+        return Self.rival(in: reason)
+    }
+
+    /// The supervisor named in an agent's rejection, whose prefix is part of the wire protocol.
+    private static func rival(in reason: String) -> String? {
+        guard reason.hasPrefix(AgentReport.otherSupervisor) else { return nil }
+        return String(reason.dropFirst(AgentReport.otherSupervisor.count))
+    }
+
+    /// Why it cannot be given orders, to follow "its agent"; nil when it can.
+    public var trouble: String? { Self.trouble(of: self.contact) }
+
+    private static func trouble(of contact: Contact) -> String? {
+        switch contact {
+        case .heard: nil
+        case .unasked: "has not responded yet"
+        case .gone: "is not running"
+        case .silent(let reason): reason
+        case .refusing(let reason):
+            Self.rival(in: reason).map { "is attached to another supervisor: \($0)" } ?? reason
+        }
+    }
+
+    /// Sends the wish now, beside any order that is under way.
+    ///
+    /// - Returns: what went wrong, to follow "its agent"; nil once the agent has done it.
+    @discardableResult
+    public func tell(_ deed: AgentOrder.Deed? = nil) async -> String? {
+        self.sequence += 1
+        var order = AgentOrder(
+            from: self.desk.name,
+            shape: self.desk.shape,
+            sequence: self.sequence
+        )
+        (order.wish, order.deed) = (self.wish, deed)
+        if self.report?.keysAt ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
+        let isSlow = deed == .erase || deed == .forget
+        let patience = self.roundTrip == nil ? Self.firstMilliseconds : Self.patienceMilliseconds
+        let result = await self.desk.http.send(
+            HTTPClient.Request(
+                "POST",
+                AgentOrder.path,
+                port: self.port,
+                body: order.json,
+                timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
+            )
+        )
+        let answer = try? result.get()
+        let json = answer?.json
+        let (report, error) = (json.flatMap(AgentReport.init), json?["error"]?.string)
+        let contact = report == nil ? Self.contact(by: result, error) : .heard
+        // What was overtaken tells of the past.
+        if order.sequence > self.answered { self.take(contact, answer, report, of: order.sequence) }
+        return contact == .heard ? error : Self.trouble(of: contact)
+    }
+
+    /// Of a question that has brought no report.
+    private static func contact(by result: HTTPResult, _ error: String?) -> Contact {
+        switch result {
+        case .success: .refusing(error ?? "returned no status report")
+        case .failure(.refused): .gone
+        case .failure(.otherKey): .refusing("uses a different key")
+        case .failure(.timedOut): .silent("does not respond")
+        case .failure(let failure): .silent("is unreachable: \(failure.description)")
+        }
+    }
+
+    private func take(
+        _ contact: Contact,
+        _ answer: HTTPAnswer?,
+        _ report: AgentReport?,
+        of sequence: UInt64
+    ) {
+        let (now, former) = (self.desk.loop.now, self.contact)
+        let before = self.report
+        if case .silent = contact, former == .heard, now - (self.heardAt ?? 0) < Self.silenceMin {
+            return
+        }
+        (self.contact, self.answered) = (contact, sequence)
+        if let answer, let report {
+            (self.report, self.heardAt) = (report, now)
+            let (arrivedAt, trip) = (answer.arrivedAt, answer.roundTrip)
+            // This machine's time of day when the answer came, at most; and by how much less.
+            let wall = TimeText.now - (now - arrivedAt)
+            let doubt = self.desk.loop.now - now
+            self.clock.take(report.clock, own: arrivedAt, roundTrip: trip, now: now)
+            self.wall.take(report.wall, own: wall, roundTrip: trip + doubt, now: now)
+            self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
+        }
+        // Its node may have missed what is in force, or forgotten it.
+        let isBehind =
+            former != .heard || self.report?.process != before?.process
+            || self.report?.healings != before?.healings
+        self.desk.follow(self, formerly: former, isBehind: isBehind)
+    }
+}

@@ -1,0 +1,35 @@
+import CommandKit
+public import JSON
+import Topology
+
+/// Where the real network is cut between hosts that the supervisor reaches: no fault tells of it.
+extension HostDesk {
+    /// A node that is younger may not have been dialled yet.
+    private static let diallingMilliseconds: UInt64 = 5_000
+
+    /// An entry for each pair of hosts, of what the nodes say of their streams, by node.
+    public func cuts(among nodes: [NodeProcess], _ answers: [JSONValue?]) -> [JSONValue] {
+        // One whose disk refuses writes keeps away from its peers by itself.
+        let settled = zip(nodes, answers).filter { _, answer in
+            answer?["uptimeMs"]?.uint64 ?? 0 > Self.diallingMilliseconds && answer?["disk"] == "ok"
+        }
+        let byName = Dictionary(settled.map { ($0.0.name, $0.0) }) { $1 }
+        var cuts: [JSONValue] = []
+        var seen: Set<[String?]> = []
+        for (source, answer) in settled {
+            for name in answer?.texts("unreached") ?? [] {
+                guard let target = byName[name],
+                    seen.insert([source.node.host, target.node.host]).inserted
+                else { continue }
+                let port =
+                    Int(target.port) - Int(target.node.clientPort) + Int(target.node.peerPort)
+                cuts.append([
+                    "from": .string(source.node.host ?? ""), "to": .string(target.node.host ?? ""),
+                    "source": .string(source.name), "target": .string(target.name),
+                    "port": .integer(port),
+                ])
+            }
+        }
+        return cuts
+    }
+}

@@ -1,0 +1,154 @@
+import ClusterFiles
+import ClusterReports
+public import CommandKit
+import Dashboard
+import EventLoop
+import Glibc
+import HTTP
+public import HTTPClient
+public import JSON
+import Primitives
+import Topology
+
+/// Starts node processes and polls them.
+extension Processes {
+    /// Starts a node's process.
+    ///
+    /// A node that lost its data must not bootstrap its region again. `--bootstrap` therefore goes
+    /// only to a region that has never served, and to a joining node at its first start.
+    public func startProcess(_ node: NodeProcess, isTogether: Bool = false) throws(ClusterError) {
+        // Nothing would stop a process that starts now.
+        guard !self.cluster.isStopping else {
+            throw ClusterError("the cluster is stopping", hint: "")
+        }
+        try self.cluster.store.prepareFiles(of: node)
+        let chosen = self.programs.program(of: node.name)
+        let program = try self.programs.file(toStart: chosen)
+        do throws(LoopError) {
+            let log = try Files.openLog(self.cluster.directory.nodeLog(node.name))
+            defer { close(log) }
+            node.logStart = Files.size(self.cluster.directory.nodeLog(node.name))
+            var arguments = [
+                "node", "--topology", self.cluster.directory.topologyFile, "--node", node.name,
+                "--data",
+                self.cluster.directory.dataDirectory(node.name), "--cluster",
+                self.cluster.charter.cluster,
+                "--charter", self.cluster.directory.charterFile, "--port-offset",
+                "\(self.cluster.options.portOffset)", "--die-with-parent",
+                "--functions", self.cluster.directory.functions,
+            ]
+            arguments += ["--last-start", "\(self.starts.last(of: node.name))"]
+            if let delay = self.cluster.options.replication {
+                arguments += ["--replication", delay.text]
+            }
+            if !self.cluster.charter.isSettled(node.region) || node.isNew {
+                arguments.append("--bootstrap")
+            }
+            if chosen.formats.newest >= Formats.capacityAndTraces {
+                arguments += self.cluster.options.traces?.nodeWords ?? []
+            }
+            // Upgrades reject a binary that does not know this option.
+            if self.cluster.options.isImmediate { arguments.append("--immediate") }
+            if isTogether { arguments.append("--together") }
+            if chosen.formats.newest >= Formats.backups {
+                arguments += ["--vault", self.cluster.directory.vault]
+            }
+            if let time = self.cluster.options.time, chosen.formats.newest >= Formats.longRules {
+                arguments += ["--time", time.text]
+            }
+            node.revision = self.cluster.revision
+            arguments += self.recordingWords + self.cluster.store.locks.nodeWords
+            self.desiredState?.nodeWillStart(node)
+            try node.start(
+                ChildProcess.Command(program, arguments, output: log),
+                on: self.cluster.loop
+            ) { self.exitedUnexpectedly($0) }
+        } catch {
+            throw ClusterError(
+                "cannot start \(node.name): \(error.description)",
+                hint: ClusterError.hint(for: -error.code)
+            )
+        }
+    }
+
+    private func exitedUnexpectedly(_ node: NodeProcess) {
+        guard !self.cluster.isStopping else { return }
+        // A node with corrupt data explains that in its last line.
+        let reason =
+            node.isDamaged
+            ? self.ending(of: node)
+            : "\(node.lastExit ?? "?")" + self.tail(self.cluster.directory.nodeLog(node.name))
+        // The membership change restarts a node that is joining or leaving.
+        let fate =
+            self.cluster.standing(of: node) == .member ? "\n  it stays down; \(node.wayBack)" : ""
+        self.cluster.note(self.cluster.style.red("\(node.name) ended: ") + reason + fate, .node)
+        self.saveState()
+    }
+
+    /// Describes how a process ended, with its last log line: `exit status 1: IO error`.
+    public func ending(of node: NodeProcess) -> String {
+        guard node.agent == nil else { return node.lastExit ?? node.agent?.trouble ?? "?" }
+        let log = self.cluster.directory.nodeLog(node.name)
+        let said = Files.lastLine(log, after: node.logStart)
+        let reason = said.map { $0.hasPrefix("atoll: ") ? String($0.dropFirst(7)) : $0 }
+        guard let how = node.lastExit else { return reason ?? "?" }
+        guard !how.hasPrefix("killed"), let reason else { return how }
+        return "\(how): \(reason)"
+    }
+
+    /// The last lines of a log, indented, each on a line of its own.
+    public func tail(_ path: String) -> String {
+        let text = String(decoding: Files.tail(path, limit: 4096), as: UTF8.self)
+        let lines = text.split(separator: "\n").suffix(8)
+        return lines.isEmpty ? "" : "\n  " + lines.joined(separator: "\n  ")
+    }
+
+    /// Marks the starting nodes that have become ready.
+    public func refreshReadiness() async {
+        let starting = self.nodes.filter { $0.condition == .starting && $0.answers }
+        let answers = await self.cluster.http.gather(starting.map { .status(of: $0.port) })
+        for (node, answer) in zip(starting, answers) {
+            guard case .success(let answer) = answer, node.condition == .starting else { continue }
+            node.stall = NodeState.stall(answer.json)
+            guard answer.json?["ready"]?.bool == true, node.stall == nil else { continue }
+            node.condition = .ready
+            node.isEmpty = false
+            self.starts.note([node.name])
+        }
+    }
+
+    /// Whether any node of a region is running and reachable.
+    public func mayAnswer(_ region: String) -> Bool {
+        self.nodes.contains { $0.region == region && $0.answers }
+    }
+
+    /// Requests a page from every running node; nil for those that do not respond.
+    public func askAll(_ target: String, timeoutMilliseconds: UInt64 = 2_000) async -> [JSONValue?]
+    {
+        await self.cluster.http.ask(self.nodes, target, timeoutMilliseconds: timeoutMilliseconds)
+            .map { $0?.json }
+    }
+
+    /// Requests the status of nodes; a frozen one times out, and a dead one refuses the connection.
+    public func liveness(of nodes: [Int]) async -> [HTTPResult] {
+        await self.cluster.http.gather(
+            nodes.map { self.nodes[$0] }.map {
+                .status(
+                    of: $0.port,
+                    timeoutMilliseconds: Self.probeTimeout(forSilence: $0.isStopped)
+                )
+            }
+        )
+    }
+
+    /// The timeout of a probe, in milliseconds.
+    ///
+    /// It is short when no response is expected. Otherwise it allows for a busy machine.
+    public static func probeTimeout(forSilence isExpected: Bool) -> UInt64 {
+        isExpected ? 400 : 3_000
+    }
+
+    public static func isAnswer(_ result: HTTPResult) -> Bool {
+        if case .success = result { true } else { false }
+    }
+}

@@ -1,0 +1,54 @@
+public import CommandKit
+import HTTPClient
+public import JSON
+
+/// Asks regions about tables at their nodes, past the faults of endpoints and the history.
+@MainLoop public struct RegionQuestions {
+    public let processes: Processes
+    private var cluster: ClusterContext { self.processes.cluster }
+
+    /// The status of a replica as another region has it: empty when there is none, nil when that
+    /// one does not say.
+    public func replica(of table: String, in region: String, by other: String) async -> String? {
+        guard let description = await self.describe(table, in: other) else { return nil }
+        let replica = description.list("Replicas").first { $0["RegionName"]?.string == region }
+        return replica?["ReplicaStatus"]?.string ?? ""
+    }
+
+    public func describe(_ table: String, in region: String) async -> JSONValue? {
+        await self.ask("DescribeTable", ["TableName": .string(table)], in: region)?["Table"]
+    }
+
+    /// Against deletion; nil when nobody says.
+    public func isProtected(_ table: String, in region: String) async -> Bool? {
+        let answer = await self.ask("DescribeTable", ["TableName": .string(table)], in: region)
+        if answer?.errorName == "ResourceNotFoundException" { return false }
+        return answer?["Table"].map { $0["DeletionProtectionEnabled"] == true }
+    }
+
+    /// - Returns: why it is refused, where asking again would not help.
+    public func update(_ table: String, _ action: String, _ region: String, by other: String) async
+        -> String?
+    {
+        var update: JSONValue = [:]
+        update[action] = ["RegionName": .string(region)]
+        let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
+        let answer = await self.ask("UpdateTable", body, in: other)
+        guard answer?.errorName == "ValidationException" else { return nil }
+        return answer?.errorMessage ?? "the request was rejected."
+    }
+
+    /// The answer of the first node that has one, be it a refusal.
+    public func ask(_ operation: String, _ body: JSONValue, in region: String) async -> JSONValue? {
+        let ready = self.processes.members.filter {
+            $0.region == region && $0.answers && $0.condition == .ready
+        }
+        for node in ready {
+            var question = HTTPClient.Question(operation, body, port: node.port)
+            question.isControl = true
+            let answer = try? await self.cluster.http.dynamoDB([question])[0].get()
+            if let answer, answer.status < 500 { return answer.json }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,143 @@
+public import ClusterFiles
+public import CommandKit
+import Dashboard
+import EventLoop
+public import FaultModel
+import Glibc
+import Topology
+
+/// The source of the faults that processes must be started and kept under.
+@MainLoop public protocol DesiredState: AnyObject {
+    var plan: FaultPlan { get }
+    /// Reports that a node is about to start, with the topology's clock settings.
+    func nodeWillStart(_ node: NodeProcess)
+    func daxNodeDidLeave(_ name: String)
+    /// Sends nodes all of their settings again; false if a node did not confirm them.
+    func resendSettings(toNodes nodes: Set<Int>) async -> Bool
+}
+
+/// Owns the processes of a cluster: its nodes, the gateway and the DAX nodes.
+@MainLoop public final class Processes {
+    public let cluster: ClusterContext
+    /// The nodes by ID, including removed ones.
+    public private(set) var nodes: [NodeProcess]
+    public var programs: ProgramChoice
+    public var starts: StartLedger
+    /// Without a desired state, no fault is active.
+    public weak var desiredState: (any DesiredState)?
+    public private(set) lazy var gateway = self.makeGatewayKeeper()
+    public private(set) lazy var dax = self.makeDaxKeeper()
+    /// Nil unless the nodes run on other hosts.
+    public private(set) lazy var hosts = self.cluster.file.hasHosts ? HostDesk(of: self) : nil
+    public private(set) lazy var briefing = Briefing(of: self)
+    /// Lazy, because it reads the cluster's directory, which the start must prepare first.
+    public private(set) lazy var routes = RouteDesk(of: self)
+    var isStateSaved = true
+
+    public init(_ cluster: ClusterContext) {
+        self.cluster = cluster
+        self.starts = StartLedger(cluster.directory)
+        self.programs = ProgramChoice(cluster.directory, origin: cluster.options.program)
+        self.nodes = cluster.topology.nodes.map {
+            NodeProcess($0, of: cluster.topology, cluster.ports)
+        }
+    }
+
+    /// The nodes that have not been removed.
+    public var members: [NodeProcess] { self.nodes.filter { !$0.isGone } }
+    public var plan: FaultPlan { self.desiredState?.plan ?? FaultPlan(self.cluster.topology) }
+    public var regionQuestions: RegionQuestions { RegionQuestions(processes: self) }
+
+    /// Adds the nodes that have joined the topology, and kills those that have left it.
+    public func followTopology() {
+        let topology = self.cluster.topology
+        for (process, node) in zip(self.nodes, topology.nodes) {
+            if node.isGone, !process.isGone { self.programs.forget(process.name) }
+            process.node = node
+            // A region that is removed before it has served still has running nodes.
+            if node.isGone { process.sendKill() }
+        }
+        for node in topology.nodes.dropFirst(self.nodes.count) {
+            let process = NodeProcess(node, of: topology, self.cluster.ports)
+            process.isNew = true
+            self.nodes.append(process)
+        }
+    }
+
+    /// Runs the DAX clusters that the topology declares.
+    public func keepDeclaredDax() {
+        self.dax.keep(DaxPlan.declared(self.cluster.topology, self.cluster.ports), from: .topology)
+    }
+
+    private func makeDaxKeeper() -> DaxKeeper {
+        let surroundings = DaxKeeper.Surroundings(
+            folder: self.cluster.directory.dax,
+            isClosedInside: self.cluster.store.locks.isClosedInside,
+            program: { [unowned self] () throws(ClusterError) in
+                try self.cluster.store.prepareFiles()
+                return try self.programs.file(toStart: .own)
+            },
+            hold: { [unowned self] in self.plan.dax.effect(on: $0) },
+            left: { [unowned self] in self.desiredState?.daxNodeDidLeave($0.name) },
+            note: { [unowned self] in self.cluster.note(CellText.line($0), .node) },
+            changed: { [unowned self] in self.saveState() }
+        )
+        return DaxKeeper(surroundings, on: self.cluster.loop)
+    }
+
+    /// Repairs the cluster's directory, and repeats reloads that failed.
+    ///
+    /// A node whose data was deleted is killed. It would otherwise keep writing to its open files,
+    /// and acknowledge writes that no restart can find.
+    public func reconcile() {
+        let (cluster, store) = (self.cluster, self.cluster.store)
+        guard !store.hasLostDirectory else { return cluster.run.fail(store.lossOfDirectory) }
+        for node in self.nodes
+        where node.condition == .ready && node.agent == nil
+            && Files.isGone(cluster.directory.dataDirectory(node.name))
+        {
+            let text = "the data of \(node.name) was deleted while it ran"
+            cluster.note(cluster.style.red(text), .node)
+            node.signal(SIGKILL)
+        }
+        // The next start of a process reports a failure.
+        try? store.prepareFiles()
+        self.saveState()
+        self.briefing.catchUp()
+        self.dax.catchUp()
+    }
+
+    /// Stops the nodes and the gateway, and kills those that outlast the grace period.
+    public func stopNodesAndGateway() async {
+        let cluster = self.cluster
+        let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
+        // A clean shutdown would write into whatever has replaced the directory.
+        let isOrderly = !cluster.store.hasLostDirectory
+        for trouble in await self.hosts?.detach() ?? [] {
+            cluster.say(
+                cluster.style.yellow("warning: ") + trouble
+                    + "; the agent will heal its node automatically"
+            )
+        }
+        let children = self.nodes.filter { $0.localPid != nil }
+        for node in children {
+            node.condition = .stopping
+            // A frozen process would not see the signal.
+            node.signal(SIGCONT)
+            node.signal(isOrderly ? SIGTERM : SIGKILL)
+            node.closeInput()
+        }
+        self.gateway.stop()
+        let grace = cluster.options.graceMilliseconds * 1_000_000
+        let deadline = cluster.loop.timer(afterNanoseconds: grace) {
+            for node in self.nodes where node.signal(SIGKILL) {
+                cluster.note("\(node.name) did not stop in time and was killed")
+            }
+            self.gateway.signal(SIGKILL)
+        }
+        for node in children { await node.exited() }
+        await self.gateway.exited()
+        deadline.cancel()
+        if isOrderly { self.starts.note(served) }
+    }
+}

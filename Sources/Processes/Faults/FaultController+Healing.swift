@@ -1,0 +1,183 @@
+import ClusterProcesses
+import ClusterReports
+import CommandKit
+public import ControlAPI
+import Dashboard
+import EventLoop
+import FaultModel
+import Glibc
+import HTTPClient
+import JSON
+import Primitives
+import Telemetry
+import Topology
+
+/// Serves the heal requests of the control API, and checks the cluster after `heal --all`.
+extension FaultController {
+    public func heal(id: String) async throws(APIError) -> HealReport {
+        guard let fault = self.scheduler.fault(named: id) else {
+            let names = self.scheduler.faults.map(\.name)
+            throw APIError(
+                404,
+                "no fault \(id) is active",
+                hint: names.isEmpty
+                    ? "No active faults." : "Active faults: \(names.joined(separator: ", "))."
+            )
+        }
+        let earlier = fault.ending
+        // The first response has already reported any problem of a fault that has ended.
+        let isRepeated = fault.healAttempt.isOpen
+        _ = await self.scheduler.heal([fault])
+        var result = fault.healedStatus(now: self.cluster.loop.now)
+        if isRepeated { (result.problem, result.measurements) = (nil, []) }
+        if fault.end != nil { result.endedBefore = earlier }
+        let report = HealReport { $0.healed = [result] }
+        guard fault.end != nil, result.problem == nil else {
+            let problem = result.problem ?? "the cluster is stopping"
+            throw APIError(409, "\(fault.name) has not recovered: \(problem)", details: report)
+        }
+        return report
+    }
+
+    public func healAll() async throws(APIError) -> HealReport {
+        let healed = await self.scheduler.heal()
+        var started: [String] = []
+        var left: [String] = []
+        var tried: Set<Int> = []
+        repeat {
+            started += await self.startExited(&tried)
+            left = await self.leftovers(after: healed)
+            // The exit of a node may be noticed only when it is probed.
+        } while !self.starter.exitedNodes(except: tried).isEmpty
+        var report = HealReport { ($0.started, $0.left) = (started, left) }
+        report.healed = healed.map { $0.healedStatus(now: self.cluster.loop.now) }
+        guard left.isEmpty, self.scheduler.faults.isEmpty else {
+            throw APIError(409, "the cluster has not fully recovered", details: report)
+        }
+        return report
+    }
+
+    /// Starts the nodes that exited by themselves and were not `tried`, and describes each.
+    private func startExited(_ tried: inout Set<Int>) async -> [String] {
+        await self.cluster.changeTurn.enter()
+        defer { self.cluster.changeTurn.leave() }
+        let exited = self.starter.exitedNodes(except: tried)
+        guard !exited.isEmpty else { return [] }
+        tried.formUnion(exited.map(\.index))
+        let texts = exited.map { "\($0.name), which had exited: \($0.lastExit ?? "?")" }
+        do throws(FaultError) {
+            try await self.starter.startAgain(exited.map(\.index))
+            for text in texts { self.cluster.note("restarted \(text)", .node) }
+            return texts
+        } catch {
+            // The leftovers name the nodes that still do not run.
+            if !self.cluster.isStopping {
+                self.cluster.note(
+                    self.cluster.style.red("cannot restart the nodes that exited: ") + error.message
+                )
+            }
+            return []
+        }
+    }
+
+    /// Describes everything that still differs from the topology.
+    private func leftovers(after healed: [ActiveFault]) async -> [String] {
+        if let obstacles = self.obstacles(after: healed) { return obstacles }
+        let left = await self.measureLeftovers()
+        return self.obstacles(after: healed) ?? left
+    }
+
+    /// The reasons why a comparison with the topology would mean nothing, if there are any.
+    private func obstacles(after healed: [ActiveFault]) -> [String]? {
+        guard !self.cluster.isStopping else { return ["the cluster is stopping"] }
+        let obstacles = self.scheduler.faults.map { fault in
+            healed.contains { $0 === fault }
+                ? "\(fault.name) is still active; Atoll keeps trying to heal it"
+                : "\(fault.name), injected during the heal; run again: atoll heal --all"
+        }
+        return obstacles.isEmpty ? nil : obstacles
+    }
+
+    private func measureLeftovers() async -> [String] {
+        var left: [String] = []
+        for node in self.processes.members {
+            if let trouble = node.agent?.trouble, let hosts = self.processes.hosts {
+                left.append(hosts.sentence(node.index, trouble))
+                continue
+            }
+            guard node.pid != nil else {
+                left.append(
+                    "\(node.name) is not running: \(self.processes.ending(of: node)); "
+                        + node.wayBack
+                )
+                continue
+            }
+            if let pid = node.localPid, ProcessTable.isStopped(pid) {
+                left.append("\(node.name) is stopped; to resume it: kill -CONT \(pid)")
+            }
+        }
+        for (node, report) in zip(
+            self.processes.nodes,
+            await self.processes.askAll("/_atoll/status")
+        ) {
+            if let stall = NodeState.stall(report) {
+                left.append("\(node.name) cannot write: \(stall)")
+            }
+        }
+        left += await self.telemetry.copies.leftovers(self.cluster.renewal)
+        left += await self.processes.dax.leftovers()
+        let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].answers }
+        let clocks = await self.probes.clocks(of: alive)
+        let paused = await self.probes.pausedReplication(of: alive)
+        for (index, node) in alive.enumerated()
+        where self.cluster.charter.nodes[node].stays || clocks[index] != nil && paused[index] != nil
+        {
+            let name = self.processes.nodes[node].name
+            guard let clock = clocks[index], let halted = paused[index] else {
+                left.append("\(name) did not report its state")
+                continue
+            }
+            if clock.settings != self.plan.baseClock(of: node) {
+                left.append("\(name) still has clock skew")
+            }
+            if !halted.isEmpty { left.append("\(name) still has replication paused") }
+        }
+        guard await self.processes.gateway.serves(withinMilliseconds: 3_000) else {
+            let how = self.processes.gateway.lastEnd.map { ": \($0.how)" } ?? ""
+            return left + [
+                "the gateway is unavailable\(how); log: \(self.cluster.directory.gatewayLog)"
+            ]
+        }
+        for region in self.cluster.topology.presentRanks {
+            let endpoint = await self.probes.askEndpoint(region).result
+            if case .success(let answer) = endpoint, answer.status == 200 { continue }
+            left.append(
+                "the endpoint of \(self.cluster.topology.regions[region].name) does not respond"
+            )
+        }
+        var links: [DirectedLink] = []
+        for source in alive {
+            for target in alive where source != target {
+                links.append(DirectedLink(from: source, to: target))
+            }
+        }
+        let sample = self.probes.sample(of: links)
+        for measurement in await self.probes.verify(sample)
+        where !measurement.ok {
+            left.append(
+                "\(measurement.what): \(measurement.after), expected \(measurement.expected)"
+                    + Self.busyNote
+            )
+        }
+        return left
+    }
+
+    /// Where processes wait for a processor, a link that is well measures as a slow one.
+    private static var busyNote: String {
+        var load = 0.0
+        let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
+        guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
+        return
+            "; the machine is busy: load \(Int(load)) on \(Figures.count(processors, "processor"))"
+    }
+}

@@ -1,0 +1,78 @@
+public import ClusterProcesses
+public import CommandKit
+public import ControlAPI
+import EventLoop
+public import FaultModel
+public import Telemetry
+
+/// Injects and heals faults: it connects the ``FaultScheduler`` to a cluster's processes.
+@MainLoop public final class FaultController {
+    public let telemetry: Telemetry
+    public let settings: SettingsSender
+    public private(set) lazy var scheduler = FaultScheduler(
+        FaultPlan(self.cluster.topology),
+        host: self,
+        wipeTurn: self.cluster.changeTurn,
+        on: self.cluster.loop
+    )
+    /// Receives every change in the state of an occurrence.
+    public var observer: (Occurrence, ActiveFault) -> Void = { _, _ in }
+
+    public init(_ telemetry: Telemetry) {
+        self.telemetry = telemetry
+        self.settings = SettingsSender(of: telemetry)
+        telemetry.processes.desiredState = self
+    }
+
+    public var processes: Processes { self.telemetry.processes }
+    public var cluster: ClusterContext { self.telemetry.cluster }
+    public var probes: ClusterProbes { ClusterProbes(processes: self.processes) }
+    public var starter: NodeStarter {
+        NodeStarter(telemetry: self.telemetry, settings: self.settings)
+    }
+
+    /// The active faults, the oldest first.
+    public var list: [FaultStatus] {
+        let now = self.cluster.loop.now
+        return self.scheduler.faults.map { $0.status(now: now) }
+    }
+
+    /// Starts a fault, unless `isWanted` returns false by then, and returns when it is verified.
+    public func inject(_ request: FaultRequest, isWanted: @escaping @MainLoop () -> Bool)
+        async throws(APIError) -> FaultStatus
+    {
+        do throws(FaultError) {
+            guard self.cluster.phase == .ready else {
+                throw FaultError(
+                    "the cluster is still starting",
+                    hint: "Try again when it is ready: atoll status"
+                )
+            }
+            let active = try await self.scheduler.inject(request, isWanted: isWanted)
+            var status = active.status(now: self.cluster.loop.now)
+            status.ended = active.ending != nil
+            if active.ending != nil, active.schedule.duration > 0 { status.remainingMs = 0 }
+            return status
+        } catch {
+            let details = FaultFailure { $0.measurements = error.measurements }
+            throw APIError(409, error.message, hint: error.hint, details: details)
+        }
+    }
+}
+
+extension FaultController: DesiredState {
+    public var plan: FaultPlan { self.scheduler.plan }
+
+    public func nodeWillStart(_ node: NodeProcess) {
+        // The node gets the clock settings of faults once it responds.
+        let clocks = [(node: node, effect: self.plan.baseClock(of: node.index))]
+        self.telemetry.wrongClocks.begin(clocks)
+        self.telemetry.wrongClocks.settle(clocks)
+    }
+
+    public func daxNodeDidLeave(_ name: String) { self.scheduler.forget(daxNode: name) }
+
+    public func resendSettings(toNodes nodes: Set<Int>) async -> Bool {
+        await self.settings.sendAll(toNodes: nodes).isEmpty
+    }
+}

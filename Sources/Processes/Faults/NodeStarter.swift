@@ -1,0 +1,178 @@
+import ClusterFiles
+public import ClusterProcesses
+public import CommandKit
+import EventLoop
+public import FaultModel
+import HTTPClient
+import JSON
+import Primitives
+public import Telemetry
+import Topology
+
+/// Restarts dead nodes under the active faults, and waits until they can serve.
+@MainLoop public struct NodeStarter {
+    public let telemetry: Telemetry
+    public let settings: SettingsSender
+    private var processes: Processes { self.telemetry.processes }
+    private var cluster: ClusterContext { self.telemetry.cluster }
+
+    /// Starts dead nodes, and tries again for those that crash during startup.
+    func startWithRetries(_ nodes: [Int], untilReady: Bool) async throws(FaultError) {
+        for attempt in 1... {
+            do throws(FaultError) {
+                return try await self.startAgain(nodes, untilReady: untilReady)
+            } catch {
+                let dead = self.exitedNodes(except: []).filter { nodes.contains($0.index) }
+                guard attempt < Self.startAttemptsMax, dead.contains(where: { !$0.isDamaged })
+                else { throw error }
+                await self.cluster.loop.sleep(milliseconds: 250)
+            }
+        }
+    }
+
+    private static let startAttemptsMax = 3
+
+    /// Starts the dead nodes among these, unless a fault keeps them dead, and awaits their start.
+    public func startAgain(_ nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
+        let processes = nodes.map { self.processes.nodes[$0] }
+        while processes.contains(where: { $0.isBeingWiped || $0.condition == .stopping }) {
+            guard !self.cluster.isStopping else { throw FaultError("the cluster is stopping") }
+            await self.cluster.loop.sleep(milliseconds: 1)
+        }
+        for process in processes { process.isDueToStart = false }
+        let dead = nodes.filter {
+            self.processes.nodes[$0].isDown && !self.processes.nodes[$0].isGone
+                && self.processes.plan.process(of: $0) != .killed
+        }
+        guard !dead.isEmpty else { return }
+        try await self.startProcesses(dead)
+        self.processes.saveState()
+        // A node that a fault freezes must first receive the plan, and open its port.
+        var failure: FaultError?
+        do throws(FaultError) {
+            try await self.awaitStart(of: dead, untilReady: untilReady)
+        } catch {
+            failure = error
+        }
+        let frozen = dead.filter { self.processes.plan.process(of: $0) == .stopped }
+        for index in frozen { self.processes.nodes[index].setStopped(true) }
+        await self.processes.hosts?.tell(frozen)
+        if let failure { throw failure }
+    }
+
+    /// Sends starting nodes their settings, and waits until those that can serve do so.
+    ///
+    /// It stops waiting for a node that a fault kills or freezes in the meantime.
+    func awaitStart(of nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
+        let deadline = self.cluster.loop.now + self.cluster.options.readyMilliseconds * 1_000_000
+        let starts = nodes.map {
+            (node: self.processes.nodes[$0], at: self.processes.nodes[$0].startedAt)
+        }
+        var watched: [NodeProcess] {
+            starts.filter { node, startedAt in
+                node.startedAt == startedAt && !node.isStopped && !node.isDueToStart
+                    && !node.isGone && self.processes.plan.process(of: node.index) != .killed
+            }.map(\.node)
+        }
+        while !watched.isEmpty {
+            // A node must not send across a cut, so it gets its settings as soon as it listens.
+            for node in watched where !node.hasSettings {
+                guard Processes.isAnswer(await self.processes.liveness(of: [node.index])[0]) else {
+                    continue
+                }
+                await self.settings.sendChanges(toNodes: [node.index])
+            }
+            await self.processes.refreshReadiness()
+            let unready = untilReady ? await self.stillStarting(watched) : []
+            guard !self.cluster.isStopping else { throw FaultError("the cluster is stopping") }
+            if let dead = watched.first(where: { $0.condition == .dead }) {
+                throw self.startFailure(of: dead)
+            }
+            // A node that faults leave without a majority cannot become ready.
+            let isDone = watched.allSatisfy { node in
+                node.hasSettings && !(unready.contains { $0 === node } && self.mayBeReady(node))
+            }
+            if isDone { return }
+            guard self.cluster.loop.now < deadline else {
+                throw FaultError(
+                    "timed out waiting for the nodes to become ready",
+                    hint: "Check their progress: atoll status"
+                )
+            }
+            await self.cluster.loop.sleep(milliseconds: 20)
+        }
+    }
+
+    private func startFailure(of node: NodeProcess) -> FaultError {
+        let log =
+            node.agent.map { "see the agent's output on \($0.host)" }
+            ?? self.cluster.directory.nodeLog(node.name)
+        return FaultError(
+            "\(node.name) exited during startup: \(self.processes.ending(of: node))",
+            hint: node.isDamaged ? "To \(node.wayBack)" : "Log: \(log)"
+        )
+    }
+
+    private func startProcesses(_ nodes: [Int]) async throws(FaultError) {
+        if let hosts = self.processes.hosts { return try await hosts.start(nodes) }
+        do throws(ClusterError) {
+            for index in nodes { try self.processes.startProcess(self.processes.nodes[index]) }
+        } catch {
+            throw FaultError(error.message, hint: error.hint)
+        }
+    }
+
+    /// The nodes that are not ready and may become so.
+    ///
+    /// Not those of a region that can never serve again, which shows soon after the start.
+    public func stillStarting(_ nodes: [NodeProcess]) async -> [NodeProcess] {
+        let starting = nodes.filter { $0.condition != .ready && !$0.isDamaged }
+        let isLate = starting.contains { self.cluster.loop.now - $0.startedAt > 1_000_000_000 }
+        guard isLate else { return starting }
+        let dead = await self.telemetry.copies.deadRegions()
+        return starting.filter { !dead.contains($0.region) }
+    }
+
+    /// Whether a majority of a node's region is meant to run with its disks, and to talk with it.
+    func mayBeReady(_ node: NodeProcess) -> Bool {
+        let members = self.processes.members.filter {
+            $0.region == node.region && self.cluster.standing(of: $0) != .joining
+        }
+        let running = members.filter {
+            $0.answers && !$0.isEmpty && self.processes.plan.process(of: $0.index) == nil
+        }
+        return 2 * running.count > members.count
+            && running.allSatisfy {
+                !self.processes.plan.links.isCut(between: node.index, $0.index)
+            }
+    }
+
+    /// The nodes that do not run although no fault keeps them dead.
+    func exitedNodes(except tried: Set<Int>) -> [NodeProcess] {
+        guard !self.cluster.isStopping else { return [] }
+        return self.processes.members.filter {
+            $0.isDown && !$0.isDueToStart && self.processes.plan.process(of: $0.index) != .killed
+                && !tried.contains($0.index) && $0.agent?.trouble == nil
+        }
+    }
+
+    /// Waits up to three seconds for the gateway to reach a region that has a majority.
+    func waitUntilReached(_ region: Int) async {
+        let members = self.cluster.topology.regions[region].nodes.map {
+            self.processes.nodes[Int($0.index)]
+        }
+        guard members.contains(where: { self.mayBeReady($0) }) else { return }
+        let name = self.cluster.topology.regions[region].name
+        let deadline = self.cluster.loop.now + 3_000_000_000
+        while self.cluster.loop.now < deadline {
+            if case .success(let answer) = await self.cluster.http.send(
+                .status(of: self.cluster.ports.gateway)
+            ) {
+                let regions = answer.json?["regions"]?.array ?? []
+                let nodes = regions.first { $0["region"]?.string == name }?["nodes"]?.array ?? []
+                if nodes.contains(where: { $0["health"]?.string == "healthy" }) { return }
+            }
+            await self.cluster.loop.sleep(milliseconds: 10)
+        }
+    }
+}

@@ -1,0 +1,151 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import ControlAPI
+import FaultModel
+import HTTPClient
+import JSON
+import Primitives
+import Telemetry
+import Topology
+
+/// Rejects a fault that cannot start in the cluster's current state.
+@MainLoop struct Preconditions {
+    let fault: Fault
+    let telemetry: Telemetry
+    private var processes: Processes { self.telemetry.processes }
+
+    /// Checks what must hold at the instant of the start.
+    func check() throws(FaultError) {
+        let (fault, plan) = (self.fault, self.processes.plan)
+        if fault.denied != nil { try self.checkDenialIsSupported() }
+        if !fault.lasts { try self.checkRestartIsPossible() }
+        guard !fault.nodes.isEmpty else { return }
+        try self.processes.hosts?.checkAgents(of: fault.nodes)
+        guard fault.lasts, fault.endpoint == nil else { return }
+        // A killed node runs again after its heal, and can be frozen then.
+        let hasTarget = fault.nodes.contains {
+            self.processes.nodes[$0].runsOrWillStart
+                || fault.process == .stopped && plan.process(of: $0) == .killed
+        }
+        guard hasTarget else {
+            throw FaultError(
+                "nothing to \(fault.spec.kind.rawValue): the target is not running",
+                hint: "Restart it: atoll fault restart NODE"
+            )
+        }
+    }
+
+    private func checkDenialIsSupported() throws(FaultError) {
+        let older = self.processes.members.map(\.name).filter {
+            self.processes.programs.program(of: $0).formats.newest < Formats.longRules
+        }
+        guard older.isEmpty else {
+            throw FaultError(
+                "the binary on \(NameList.text(older, max: 4)) does not support deny-replication",
+                hint: "Upgrade all nodes first: atoll cluster upgrade"
+            )
+        }
+    }
+
+    /// A restart ends the kills of its nodes, and no other fault.
+    private func checkRestartIsPossible() throws(FaultError) {
+        for node in self.fault.nodes {
+            let holds = self.processes.plan.faults(keeping: node, .stopped).map { "f\($0)" }
+            guard let first = holds.first else { continue }
+            // A dead node would be frozen as soon as it starts.
+            let state =
+                self.processes.plan.process(of: node) == .stopped ? "is" : "would immediately be"
+            throw FaultError(
+                "\(self.processes.nodes[node].name) \(state) frozen by "
+                    + holds.joined(separator: ", "),
+                hint: "Heal that fault first: atoll heal \(first)"
+            )
+        }
+        for node in self.fault.daxNodes {
+            let holds = self.processes.plan.dax.holds(on: node)
+            guard let hold = holds.first(where: { $0.effect == .stopped || $0.nodes == nil })
+            else { continue }
+            let state = hold.effect == .stopped ? "frozen" : "down with its region"
+            throw FaultError(
+                "\(node.name) is \(state) by f\(hold.fault)",
+                hint: "Heal that fault first: atoll heal f\(hold.fault)"
+            )
+        }
+    }
+
+    /// Checks what needs a request to a node, and records the state that a wipe will destroy.
+    func prepare() async throws(FaultError) -> FaultPreparation {
+        let fault = self.fault
+        let sources = fault.denied.map { [$0] } ?? Set(fault.paused.map(\.source))
+        try await self.check(tables: fault.tables, areGlobal: true, in: sources)
+        if let (region, effect) = fault.endpoint {
+            let tables = effect.partial.compactMap(\.table)
+            try await self.check(tables: tables, areGlobal: false, in: [region])
+        }
+        var preparation = FaultPreparation()
+        guard fault.wipes else { return preparation }
+        let listening = fault.nodes.filter { self.processes.nodes[$0].isListening }
+        for (node, status) in zip(listening, await self.processes.liveness(of: listening)) {
+            preparation.incarnations[node] = status.okJSON?["incarnation"]?.int
+        }
+        preparation.losses = try await self.losses()
+        return preparation
+    }
+
+    /// Rejects a table that no responding node knows, because a misspelled name has no effect.
+    private func check(tables names: [String], areGlobal: Bool, in regions: Set<Int>)
+        async throws(FaultError)
+    {
+        guard !names.isEmpty else { return }
+        let nodes = ClusterProbes(processes: self.processes).listening(in: regions)
+        let reports = await self.processes.liveness(of: nodes).compactMap { try? $0.get().json }
+        let tables = reports.flatMap { $0.list("tables") }
+            .filter { !areGlobal || $0.list("replicas").count > 1 }
+        let known = Set(tables.compactMap { $0["name"]?.string })
+        guard !reports.isEmpty, let unknown = names.first(where: { !known.contains($0) }) else {
+            return
+        }
+        throw FaultError(
+            areGlobal
+                ? "there is no global table \(unknown) in these regions"
+                : "there is no table \(unknown) in this region",
+            hint: Suggestion.nearest(to: unknown, among: known.sorted())
+                .map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all tables."
+        )
+    }
+
+    /// Rejects a wipe that would lose data without `--force`, and describes what it loses with it.
+    private func losses() async throws(FaultError) -> [Measurement] {
+        let losses = await self.telemetry.copies.losses(without: self.fault.nodes)
+        guard losses.isEmpty || self.fault.isForced else {
+            let names = NameList.text(
+                self.fault.nodes.map { self.processes.nodes[$0].name },
+                max: 8
+            )
+            let alone =
+                self.fault.nodes.count > 1
+                ? "Wipe one disk at a time" : "No other node can rebuild this data, so omit --wipe"
+            let advice =
+                losses.mayPass ? "Wait until atoll status shows all replicas in sync" : alone
+            let disks = self.fault.nodes.count == 1 ? "disk" : "disks"
+            throw FaultError(
+                "wiping the \(disks) of \(names) would lose "
+                    + "\(losses.countText): no majority of in-sync replicas would be left\n"
+                    + losses.table.dropLast(),
+                hint: advice + "; or accept permanent loss of the listed data: --force"
+            )
+        }
+        guard !losses.isEmpty else { return [] }
+        return [
+            Measurement(
+                losses.countText,
+                before: "a majority",
+                // `atoll status` names them all.
+                after: "no majority of in-sync replicas: \(losses.names(max: 1))",
+                expected: Measurement.forcedLoss,
+                ok: true
+            )
+        ]
+    }
+}

@@ -1,0 +1,190 @@
+import ClusterProcesses
+import CommandKit
+public import ControlAPI
+import EventLoop
+public import FaultModel
+import Glibc
+import HTTPClient
+import JSON
+public import Topology
+
+/// A node's wall clock, compared with the machine's.
+public struct ClockReading: Equatable, Sendable {
+    /// The node's minus the machine's, nanoseconds.
+    public var error: Int64
+    /// What that grew by in a second, in millionths; nil when it was read only once.
+    public var driftPPM: Int64?
+    public var settings: ClockSettings
+
+    public init(error: Int64, driftPPM: Int64?, settings: ClockSettings) {
+        self.error = error
+        self.driftPPM = driftPPM
+        self.settings = settings
+    }
+
+    /// From what the clock was off by at two instants of the monotonic clock.
+    public init(
+        error: Int64,
+        at instant: UInt64,
+        earlier: (error: Int64, at: UInt64),
+        settings: ClockSettings
+    ) {
+        let span = Int64(instant > earlier.at ? instant - earlier.at : 1)
+        let gained = (error - earlier.error) * 1_000_000
+        let drift = (gained + (gained < 0 ? -span : span) / 2) / span
+        self.init(error: error, driftPPM: drift, settings: settings)
+    }
+
+    /// Whether what was measured is what should be: the drift within 5 % and 20 ppm, the offset
+    /// within 2 ms and what the drift may have added since it began.
+    public func fits(_ expected: ClockSettings) -> Bool {
+        self.settings == expected && self.shows(expected)
+    }
+
+    /// As ``fits(_:)``, by what was measured alone.
+    public func shows(_ expected: ClockSettings) -> Bool {
+        let drift = Int64(expected.driftPPM)
+        guard let measured = self.driftPPM,
+            (measured - drift).magnitude <= 20 + drift.magnitude / 20
+        else { return false }
+        let drifted = drift.magnitude * Self.driftingSecondsMax * 1_000
+        return (self.error - expected.offsetNanoseconds).magnitude < 2_000_000 + drifted
+    }
+
+    /// Between setting a clock and reading it.
+    private static let driftingSecondsMax: UInt64 = 10
+
+    public var text: String {
+        let drift = self.driftPPM.map { ", drift \($0) ppm" } ?? ""
+        return Figures.signedDuration(self.error) + drift
+    }
+}
+
+/// Compares each node's wall clock with the machine's, twice, to measure its offset and drift.
+extension ClusterProbes {
+    func clockProbe(_ nodes: [Int], _ change: PlanChange) -> Probe {
+        Probe("clocks") {
+            let listening = nodes.filter { self.processes.nodes[$0].isListening }
+            let unmeasured = nodes.filter { !listening.contains($0) }.map {
+                Measurement.unmeasured("clock of \(self.processes.nodes[$0].name)")
+            }
+            return await self.verifyClocks(listening, former: change.former) + unmeasured
+                + self.stampsAhead(of: Self.lead(of: nodes, before: change))
+        }
+    }
+
+    /// How far the fastest clock was ahead when the fault ended; zero at its start.
+    private static func lead(of nodes: [Int], before change: PlanChange) -> Int64 {
+        guard let activeFor = change.activeFor else { return 0 }
+        let leads = nodes.map { change.former.clock(of: $0) }.map {
+            $0.offsetNanoseconds + Int64($0.driftPPM) * Int64(activeFor / 1_000_000)
+        }
+        return leads.max() ?? 0
+    }
+
+    /// What a clock that was ahead leaves behind when it is right again; nothing where it was not.
+    ///
+    /// Its items win over newer writes until time has caught up with their stamps, which are no
+    /// later than it was ahead. Hybrid clocks that saw such a stamp count on from there.
+    private func stampsAhead(of lead: Int64) async -> [Measurement] {
+        guard lead > 0 else { return [] }
+        let reports = await self.processes.liveness(of: self.processes.members.map(\.index)).map {
+            result -> UInt64? in
+            guard case .success(let answer) = result else { return nil }
+            return answer.json?["greatestStampNs"]?.uint64
+        }
+        let now = TimeText.now
+        let greatest = min(reports.compactMap { $0 }.max() ?? 0, now + UInt64(lead))
+        guard greatest > now + Self.stampsAheadMin else { return [] }
+        let isHybrid = self.cluster.topology.stamps == .hybrid
+        let isStillAhead = self.processes.members.map(\.index).contains { node in
+            let clock = self.processes.plan.clock(of: node)
+            return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
+        }
+        // Who does not answer may hold a later one.
+        let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.moment(greatest)
+        let how = isHybrid ? "run ahead " : "win over newer writes "
+        let left = Figures.duration(greatest - now)
+        let what = isHybrid ? "hybrid clocks that saw its timestamps" : "items with its timestamps"
+        return [
+            Measurement(
+                what,
+                before: "",
+                after: how
+                    + (isStillAhead
+                        ? "indefinitely: other clocks are still ahead"
+                        : "\(end), \(left) from now"),
+                expected: "",
+                ok: true
+            )
+        ]
+    }
+
+    /// Less is what a message takes.
+    private static let stampsAheadMin: UInt64 = 100_000_000
+
+    /// Reads clocks at two instants; nil for nodes that gave no answer.
+    public func clocks(of nodes: [Int]) async -> [ClockReading?] {
+        let earlier = await self.clockErrors(of: nodes)
+        await self.cluster.loop.sleep(milliseconds: 500)
+        let later = await self.clockErrors(of: nodes)
+        return zip(earlier, later).map { earlier, later in
+            guard let earlier, let later else { return nil }
+            return ClockReading(
+                error: later.error,
+                at: later.at,
+                earlier: (earlier.error, earlier.at),
+                settings: later.settings
+            )
+        }
+    }
+
+    private func clockErrors(
+        of nodes: [Int]
+    ) async -> [(error: Int64, at: UInt64, settings: ClockSettings)?] {
+        // The machine's wall clock minus its monotonic one.
+        let offset = Int64(readClock(CLOCK_REALTIME)) - Int64(readClock(CLOCK_MONOTONIC))
+        return await self.processes.liveness(of: nodes).map { result in
+            guard case .success(let answer) = result, let json = answer.json,
+                let wall = json["wallTimeNs"]?.int, let monotonic = json["monotonicNs"]?.int
+            else { return nil }
+            let settings = ClockSettings(
+                offsetNanoseconds: Int64(json["clock"]?["offsetNs"]?.int ?? 0),
+                driftPPM: Int32(truncatingIfNeeded: json["clock"]?["driftPpm"]?.int ?? 0)
+            )
+            // One on another host tells that of its own.
+            let zero = self.processes.hosts == nil ? nil : json["exactZeroNs"]?.int
+            let error = Int64(wall) - Int64(monotonic) - (zero.map(Int64.init) ?? offset)
+            return (error, UInt64(max(0, monotonic)), settings)
+        }
+    }
+
+    /// Compares the clocks of nodes with the plan, and with the `former` one if it is known.
+    public func verifyClocks(_ nodes: [Int], former: FaultPlan?) async -> [Measurement] {
+        let measurements = await self.measureClocks(nodes, former)
+        guard !measurements.allSatisfy(\.ok) else { return measurements }
+        // A process that was delayed between two readings appears to drift, but not twice.
+        return await self.measureClocks(nodes, former)
+    }
+
+    private func measureClocks(_ nodes: [Int], _ former: FaultPlan?) async -> [Measurement] {
+        func text(_ clock: ClockSettings) -> String {
+            let drift = Int64(clock.driftPPM)
+            return ClockReading(error: clock.offsetNanoseconds, driftPPM: drift, settings: clock)
+                .text
+        }
+        return zip(nodes, await self.clocks(of: nodes)).map { node, reading in
+            let (before, expected) = (former?.clock(of: node), self.processes.plan.clock(of: node))
+            let isSame = before.flatMap { reading?.shows($0) } ?? false
+            return Measurement(
+                "\(self.processes.nodes[node].name) relative to "
+                    + "\(self.processes.nodes[node].node.host ?? "the machine")",
+                before: before.map(text) ?? "not measured",
+                after: reading?.text ?? "no answer",
+                expected: text(expected),
+                ok: reading?.fits(expected) ?? false,
+                unproved: isSame ? "no measurable difference" : nil
+            )
+        }
+    }
+}

@@ -1,0 +1,173 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import ControlAPI
+import DNSFailover
+import EventLoop
+public import FaultModel
+public import HTTPClient
+import JSON
+import Primitives
+import Topology
+
+/// What a client met at an endpoint, and what it was to meet.
+public struct EndpointLook: Equatable, Sendable {
+    public var effect: EndpointEffect
+    public var result: HTTPResult
+
+    public init(_ result: HTTPResult, under effect: EndpointEffect) {
+        self.result = result
+        self.effect = effect
+    }
+
+    public var isAsExpected: Bool { self.fits(self.effect) }
+
+    /// Whether an expected result differs from what the `former` effect would have caused.
+    public func tells(after former: EndpointEffect) -> Bool {
+        guard self.fits(former) else { return true }
+        guard !self.effect.refuses, !self.effect.isSilent else { return false }
+        return self.effect.error != former.error || self.effect.latency > former.latency
+    }
+
+    private func fits(_ effect: EndpointEffect) -> Bool {
+        if effect.refuses { return self.result == .failure(.refused) }
+        if effect.isSilent { return self.result == .failure(.timedOut) }
+        guard case .success(let answer) = self.result, answer.elapsed >= effect.latency else {
+            return false
+        }
+        return (answer.status == 200) == (effect.error == nil)
+    }
+
+    public var text: String {
+        guard case .success(let answer) = self.result else { return self.kind }
+        return "\(self.kind) in \(Figures.duration(answer.elapsed))"
+    }
+
+    /// `503 ServiceUnavailableException`, `no answer`.
+    private var kind: String {
+        switch self.result {
+        case .success(let answer):
+            let type = answer.json?.errorName ?? ""
+            return "\(answer.status)" + (type.isEmpty ? "" : " \(type)")
+        case .failure(let failure): return failure.description
+        }
+    }
+}
+
+extension EndpointEffect {
+    /// The result that a client should get.
+    fileprivate var expectation: String {
+        if self.refuses { return HTTPFailure.refused.description }
+        if self.isSilent { return HTTPFailure.timedOut.description }
+        let late = self.latency > 0 ? " after \(Figures.duration(self.latency))" : ""
+        return (self.error.map { "error \($0)" } ?? "200") + late
+    }
+}
+
+extension ClusterProbes {
+    /// `GET /` on a region's port, as a client would see it.
+    func askEndpoint(_ region: Int) async -> EndpointLook {
+        let effect = self.processes.plan.endpoint(of: region)
+        let patience =
+            Processes.probeTimeout(forSilence: effect.isSilent) + effect.latency / 1_000_000
+        let port = self.cluster.ports.regions[region]
+        let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: patience)
+        return EndpointLook(await self.cluster.http.send(request), under: effect)
+    }
+
+    func endpointProbe(_ region: Int, _ change: PlanChange) -> Probe {
+        let request = "GET http://127.0.0.1:\(self.cluster.ports.regions[region])/"
+        let former = change.former.endpoint(of: region)
+        return Probe(request) {
+            let after = await self.askEndpoint(region)
+            let others = self.processes.plan.faults(ofEndpoint: region).filter {
+                $0 != change.fault
+            }
+            let measurement = Measurement(
+                request,
+                before: former.expectation,
+                after: after.text,
+                expected: after.effect.expectation,
+                ok: after.isAsExpected,
+                unproved: after.tells(after: former) ? nil : Measurement.sameAsBefore(others)
+            )
+            return [measurement]
+        }
+    }
+
+    /// Reads the gateway's rules, because trial requests would count as those of clients.
+    func errorRuleProbe(_ region: Int, _ change: PlanChange) -> Probe {
+        let subject = "gateway error rules"
+        let before = change.former.endpoint(of: region).partial.count
+        return Probe(subject) {
+            let after = await self.errorRules(region)
+            let expected = self.processes.plan.endpoint(of: region).partial.count
+            let text = { (count: Int?) in count.map { Figures.count($0, "rule") } ?? "no answer" }
+            let measurement = Measurement(
+                subject,
+                before: text(before),
+                after: text(after),
+                expected: text(expected),
+                ok: after == expected,
+                unproved: before == expected ? Measurement.sameAsBefore([]) : nil
+            )
+            return [measurement]
+        }
+    }
+
+    private func errorRules(_ region: Int) async -> Int? {
+        let question = HTTPClient.Request.status(
+            of: self.cluster.ports.gateway,
+            timeoutMilliseconds: 5_000
+        )
+        let name = self.cluster.topology.regions[region].name
+        let regions = (try? await self.cluster.http.send(question).get())?.json?.list("regions")
+        return regions?.first { $0["region"]?.string == name }?["errorRules"]?.int
+    }
+
+    /// Looks the region's name up at the cluster's name server.
+    func dnsProbe(_ region: Int, _ change: PlanChange) -> Probe {
+        let name = RouteName.regional(self.cluster.topology.regions[region].name)
+        let subject = "dig \(name.text)"
+        func records(_ plan: FaultPlan) -> String {
+            Self.text(records: plan.endpoint(of: region).hasEmptyRecord ? 0 : 1)
+        }
+        return Probe(subject) {
+            let after = await self.lookUp(name)
+            let (before, expected) = (records(change.former), records(self.processes.plan))
+            let measurement = Measurement(
+                subject,
+                before: before,
+                after: after,
+                expected: expected,
+                ok: after == expected,
+                unproved: after == before ? Measurement.sameAsBefore([]) : nil
+            )
+            return [measurement]
+        }
+    }
+
+    /// Queries the name server over TCP, where a message follows its length.
+    private func lookUp(_ name: RouteName) async -> String {
+        let query = DNSQuery.message(for: name)
+        var reply: [UInt8] = []
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            self.cluster.loop.ask(
+                port: self.cluster.ports.dns,
+                [0, UInt8(query.count)] + query,
+                patience: 2_000_000_000,
+                read: { bytes in
+                    reply += bytes
+                    return reply.count >= 2 + query.count
+                },
+                done: { _ in continuation.resume() }
+            )
+        }
+        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(Self.text(records:))
+            ?? "no answer"
+    }
+
+    private static func text(records: Int) -> String {
+        "NOERROR, " + Figures.count(records, "record")
+    }
+}

@@ -1,0 +1,204 @@
+import ClusterProcesses
+import CommandKit
+public import ControlAPI
+import EventLoop
+public import FaultModel
+import HTTPClient
+import JSON
+public import Primitives
+
+/// A directed link, and what a probe should see on it.
+public typealias ProbedLink = (link: DirectedLink, expectation: LinkExpectation)
+
+extension FaultPlan {
+    /// What a probe should measure on a link; with `former`, also a change of loss or bandwidth.
+    public func expectation(_ link: DirectedLink, former: LinkSettings? = nil) -> LinkExpectation {
+        LinkExpectation(
+            forward: self.links.settings(of: link),
+            backward: self.links.settings(of: DirectedLink(from: link.target, to: link.source)),
+            former: former
+        )
+    }
+}
+
+/// Measuring what links do: the sender tells what came back, the receiver what arrived.
+extension ClusterProbes {
+    /// Probes each link until it matches the plan, for about three seconds at most.
+    ///
+    /// A first probe can miss, because nodes reconnect after a heal and a busy machine delays
+    /// replies. Only the links that missed are probed again: under load, all links rarely pass in
+    /// the same round. With `former`, loss and bandwidth are measured too.
+    public func verify(_ links: [DirectedLink], former: FaultPlan? = nil) async -> [Measurement] {
+        let before = links.map { former?.expectation($0) }
+        let deadline = self.cluster.loop.now + 3_000_000_000
+        var measurements = links.map { _ in Measurement?.none }
+        var pending = Array(links.indices)
+        while true {
+            let isLast = self.cluster.loop.now > deadline
+            let probed = pending.map { index in
+                (
+                    links[index],
+                    self.processes.plan.expectation(links[index], former: before[index]?.forward)
+                )
+            }
+            let probes = await self.probe(probed)
+            for (position, index) in pending.enumerated() {
+                let (link, expectation) = probed[position]
+                let source = self.processes.nodes[link.source].name
+                let probe = probes[position]
+                let isTold =
+                    before[index].map { former in
+                        probe.map { expectation.tells($0, after: former) } ?? false
+                    } ?? true
+                measurements[index] = Measurement(
+                    "\(source) → \(self.processes.nodes[link.target].name)",
+                    before: before[index]?.text ?? "not measured",
+                    after: probe?.text ?? "\(source) does not respond",
+                    expected: expectation.text
+                        + (probe?.distance == nil || probe?.roundTrips == []
+                            ? "" : ", plus real network latency"),
+                    ok: probe.map(expectation.accepts) ?? false,
+                    unproved: isTold ? nil : "no measurable difference"
+                )
+            }
+            pending.removeAll { measurements[$0]?.ok == true }
+            if isLast || pending.isEmpty { return measurements.compactMap { $0 } }
+            await self.cluster.loop.sleep(milliseconds: 50)
+        }
+    }
+
+    /// Asks the first node of each link to probe the second, and the second what arrived; nil where
+    /// the first gave no answer.
+    public func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
+        let requests = links.map { link, expectation in
+            let timeout = expectation.timeoutMilliseconds + self.detour(of: link) / 1_000_000
+            return HTTPClient.Request(
+                "POST",
+                "/_atoll/probe",
+                port: self.processes.nodes[link.source].port,
+                body: [
+                    "to": .string(self.processes.nodes[link.target].name), "count": .integer(count),
+                    "timeoutMs": .integer(timeout),
+                ],
+                timeoutMilliseconds: timeout + 2_000
+            )
+        }
+        let answers = await self.cluster.http.gather(requests).map(\.okJSON)
+        var probes = answers.map { $0.flatMap(LinkProbe.init(json:)) }
+        let arrivals = await self.arrivals(links, answers.map { $0?["run"]?.uint64 })
+        for (index, told) in arrivals.enumerated() {
+            probes[index]?.arrived = told?["arrived"]?.int
+            if links[index].expectation.mayOutlast {
+                probes[index]?.patience = LinkExpectation.patienceMax
+            }
+        }
+        await self.measureThroughput(links, &probes)
+        await self.measureLoss(links, &probes)
+        return probes
+    }
+
+    /// The real round trip of a link is no longer than that by way of this machine, as a rule.
+    private func detour(of link: DirectedLink) -> Nanoseconds {
+        [link.source, link.target].reduce(0) {
+            $0 + (self.processes.nodes[$1].agent?.roundTrip ?? 0)
+        }
+    }
+
+    private func measureThroughput(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {
+        let count = LinkExpectation.bandwidthFrames + 1
+        let bursts = links.indices.map { index -> Burst? in
+            let bytes = links[index].expectation.bandwidthFrameBytes
+            guard bytes > 0, Self.letsThrough(probes[index]) else { return nil }
+            return Burst(frames: count, bytes: bytes, spanMilliseconds: 0)
+        }
+        for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
+        {
+            let arrived = told?["arrived"]?.int ?? 0
+            let rate = told?["bytesPerSecond"]?.uint64
+            probes[index]?.throughput =
+                arrived < 2 ? .nothing : rate.map { .bytesPerSecond($0) } ?? .atOnce
+        }
+    }
+
+    private func measureLoss(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {
+        let bursts = links.indices.map { index -> Burst? in
+            let frames = links[index].expectation.lossFrames
+            guard frames > 0, Self.letsThrough(probes[index]) else { return nil }
+            return Burst(frames: frames, bytes: 0, spanMilliseconds: 700)
+        }
+        for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
+        {
+            probes[index]?.losses = LossReading(
+                lost: told?["lost"]?.int ?? 0,
+                among: told?["among"]?.int ?? 0
+            )
+        }
+    }
+
+    /// Where no probe came back in time, no burst would arrive.
+    private static func letsThrough(_ probe: LinkProbe?) -> Bool {
+        probe?.roundTrips.isEmpty == false
+    }
+
+    /// Sends bursts over links and waits until they arrived, or should have; what their receivers
+    /// say.
+    private func send(_ bursts: [Burst?], _ links: [ProbedLink]) async -> [JSONValue?] {
+        guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
+        var runs: [UInt64?] = links.map { _ in nil }
+        let loaded = links.indices.filter { bursts[$0] != nil }
+        let requests = loaded.map { index -> HTTPClient.Request in
+            let burst = bursts[index] ?? Burst(frames: 0, bytes: 0, spanMilliseconds: 0)
+            return HTTPClient.Request(
+                "POST",
+                "/_atoll/load",
+                port: self.processes.nodes[links[index].link.source].port,
+                body: [
+                    "to": .string(self.processes.nodes[links[index].link.target].name),
+                    "frames": .integer(burst.frames), "bytes": .integer(burst.bytes),
+                    "spanMs": .integer(burst.spanMilliseconds),
+                ],
+                timeoutMilliseconds: burst.spanMilliseconds + 2_000
+            )
+        }
+        for (index, result) in zip(loaded, await self.cluster.http.gather(requests)) {
+            runs[index] = result.okJSON?["run"]?.uint64
+        }
+        let delay = loaded.map { links[$0].expectation.burstDelay }.max() ?? 0
+        let patience = loaded.map { links[$0].expectation.burstPatience }.max() ?? 0
+        let deadline = self.cluster.loop.now + patience
+        await self.cluster.loop.sleep(milliseconds: delay / 1_000_000 + 20)
+        while true {
+            let told = await self.arrivals(links, runs)
+            let isComplete = loaded.allSatisfy { index in
+                told[index]?["arrived"]?.int == bursts[index]?.frames
+            }
+            if isComplete || self.cluster.loop.now > deadline { return told }
+            await self.cluster.loop.sleep(milliseconds: 50)
+        }
+    }
+
+    /// What the targets of links say arrived of runs; nil where there is no run, or no answer.
+    private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [JSONValue?] {
+        let asked = links.indices.filter { runs[$0] != nil }
+        let requests = asked.map { index -> HTTPClient.Request in
+            let source = self.processes.nodes[links[index].link.source].name
+            let latency = links[index].expectation.forward.latency / 1_000
+            let query = "from=\(source)&run=\(runs[index] ?? 0)&latencyUs=\(latency)"
+            let port = self.processes.nodes[links[index].link.target].port
+            return .init("GET", "/_atoll/arrivals?" + query, port: port, timeoutMilliseconds: 1_000)
+        }
+        var told: [JSONValue?] = links.map { _ in nil }
+        for (index, result) in zip(asked, await self.cluster.http.gather(requests)) {
+            told[index] = result.okJSON
+        }
+        return told
+    }
+}
+
+/// Frames to be sent over a link within some time, or at once.
+private struct Burst {
+    var frames: Int
+    /// Of padding in each.
+    var bytes: Int
+    var spanMilliseconds: UInt64
+}

@@ -1,0 +1,56 @@
+import ClusterFiles
+public import ClusterProcesses
+public import CommandKit
+public import FaultModel
+import Primitives
+import Topology
+
+/// Measures a cluster's processes, links, clocks, replication and endpoints against the plan.
+@MainLoop public struct ClusterProbes {
+    public let processes: Processes
+    public var cluster: ClusterContext { self.processes.cluster }
+
+    /// Returns the probes that verify the start or end of a fault, one for each of its effects.
+    ///
+    /// It is called after the plan has changed, and before any process has been signaled.
+    public func probes(of fault: Fault, _ change: PlanChange) -> [Probe] {
+        var probes: [Probe] = []
+        if let (region, effect) = fault.endpoint {
+            if effect.hasEmptyRecord {
+                probes.append(self.dnsProbe(region, change))
+            } else if effect.partial.isEmpty {
+                probes.append(self.endpointProbe(region, change))
+            } else {
+                probes.append(self.errorRuleProbe(region, change))
+            }
+        }
+        if !fault.nodes.isEmpty {
+            probes.append(
+                fault.lasts
+                    ? self.processProbe(fault.nodes, change)
+                    : self.restartProbe(fault.nodes, wipes: fault.wipes, change)
+            )
+        }
+        let dax = DaxProbe(change, in: self.processes) { node in
+            node.region == fault.daxRegion || fault.daxNodes.contains { $0.name == node.name }
+        }
+        probes += dax.probes(areNew: !fault.lasts)
+        if !fault.links.isEmpty { probes.append(self.linkProbe(Array(fault.links.keys), change)) }
+        if !fault.clocks.isEmpty {
+            probes.append(self.clockProbe(fault.clocks.keys.sorted(), change))
+        }
+        if !fault.paused.isEmpty { probes.append(self.replicationProbe(fault.paused, change)) }
+        if let region = fault.denied {
+            probes.append(
+                DenialProbe(region: region, tables: fault.tables, probes: self).probe(change)
+            )
+        }
+        return probes
+    }
+
+    /// The nodes of these regions that accept requests.
+    func listening(in regions: Set<Int>) -> [Int] {
+        self.processes.nodes.filter { $0.isListening && regions.contains(Int($0.node.region.rank)) }
+            .map(\.index)
+    }
+}

@@ -1,0 +1,100 @@
+import ClusterProcesses
+import ClusterReports
+import CommandKit
+import ControlAPI
+import EventLoop
+import FaultModel
+import HTTPClient
+import JSON
+import Primitives
+import Topology
+
+/// Verifies that a region's catalog has recorded the loss or return of its replication permission.
+@MainLoop struct DenialProbe {
+    let region: Int
+    /// Empty means all tables.
+    let tables: [String]
+    let probes: ClusterProbes
+    private var processes: Processes { self.probes.processes }
+    private var cluster: ClusterContext { self.probes.cluster }
+
+    /// How long a catalog may take to record the change, including an election.
+    private static let timeout: Nanoseconds = .seconds(10)
+
+    func probe(_ change: PlanChange) -> Probe {
+        let subject = "replicas in \(self.cluster.topology.regions[self.region].name)"
+        return Probe(subject) { [await self.measure(subject, change.former)] }
+    }
+
+    private enum Permission: String {
+        case authorized
+        case denied = "not authorized"
+        /// Of a strong table, and denied for too long.
+        case lost = "permanently lost"
+    }
+
+    /// Each replica that the fault is about, by the name of its table.
+    private typealias Replicas = [String: Permission]
+
+    /// As the leader of the region's catalog has them; nil without one.
+    private func replicas() async -> Replicas? {
+        let reports = await self.processes.liveness(of: self.probes.listening(in: [self.region]))
+            .compactMap { try? $0.get().json }
+        guard let leader = reports.first(where: { $0["catalog"]?["leader"] == $0["node"] }) else {
+            return nil
+        }
+        var replicas = Replicas()
+        for table in leader.list("tables") {
+            guard let name = table["name"]?.string, table["status"]?.string != TableReport.keyless,
+                self.tables.isEmpty || self.tables.contains(name)
+            else { continue }
+            let isGlobal = table.list("replicas").count > 1
+            if let denial = table["denial"] {
+                replicas[name] = denial["leftMs"] == .null ? .lost : isGlobal ? .denied : nil
+            } else if isGlobal, table["status"] == "ACTIVE" {
+                replicas[name] = .authorized
+            }
+        }
+        return replicas
+    }
+
+    /// Waits until the catalog matches the plan.
+    private func measure(_ subject: String, _ former: FaultPlan) async -> Measurement {
+        let deadline = self.cluster.loop.now + Self.timeout
+        while let after = await self.replicas() {
+            let expected = self.permissions(of: after, under: self.processes.plan)
+            guard after == expected || self.cluster.loop.now > deadline else {
+                await self.cluster.loop.sleep(milliseconds: 20)
+                continue
+            }
+            let before = self.permissions(of: after, under: former)
+            return Measurement(
+                subject,
+                before: Self.text(before),
+                after: Self.text(after),
+                expected: Self.text(expected),
+                ok: after == expected,
+                unproved: before == after ? Measurement.sameAsBefore([]) : nil
+            )
+        }
+        return .unmeasured(subject)
+    }
+
+    private func permissions(of replicas: Replicas, under plan: FaultPlan) -> Replicas {
+        let denied = plan.deniedTables(in: self.region)
+        var permissions = replicas
+        for name in replicas.keys where replicas[name] != .lost {
+            permissions[name] = denied?.contains(name) ?? true ? .denied : .authorized
+        }
+        return permissions
+    }
+
+    private static func text(_ replicas: Replicas) -> String {
+        guard !replicas.isEmpty else { return "no global table replicas" }
+        let parts = [Permission.denied, .lost].compactMap { permission -> String? in
+            let names = replicas.filter { $1 == permission }.keys.sorted()
+            return names.isEmpty ? nil : "\(permission.rawValue): \(NameList.text(names, max: 4))"
+        }
+        return parts.isEmpty ? Permission.authorized.rawValue : parts.joined(separator: "; ")
+    }
+}

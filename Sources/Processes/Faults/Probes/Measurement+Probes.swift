@@ -1,0 +1,56 @@
+import CommandKit
+import ControlAPI
+import FaultModel
+
+extension Measurement {
+    /// Explains that nothing changed, because these other faults have the same effect.
+    static func sameAsBefore(_ others: [Int]) -> String {
+        guard !others.isEmpty else { return "already in this state" }
+        let names = NameList.text(others.map { "f\($0)" }, max: 8)
+        return "same effect as \(names)"
+    }
+
+    /// The result for a place where no node responds; its nodes get the fault when they run again.
+    static func unmeasured(_ what: String) -> Measurement {
+        Self.missing(what, because: "no node there responds")
+    }
+
+    /// The result of a probe that was still running when its fault ended.
+    static func tooShort(_ what: String) -> Measurement {
+        Self.missing(what, because: "the fault was too short to probe")
+    }
+
+    private static func missing(_ what: String, because reason: String) -> Measurement {
+        Measurement(
+            what,
+            before: "not measured",
+            after: "not measured",
+            expected: "",
+            ok: true,
+            unproved: reason
+        )
+    }
+
+    /// The same reading, from a probe that other changes have invalidated.
+    var disturbed: Measurement {
+        var measurement = self
+        measurement.ok = true
+        measurement.unproved = "the cluster changed during the probe"
+        return measurement
+    }
+}
+
+extension [Measurement] {
+    /// Returns the measurements if all of them are as expected.
+    ///
+    /// - Throws: an error that carries all measurements.
+    func proven() throws(FaultError) -> [Measurement] {
+        guard self.allSatisfy(\.ok) else {
+            throw FaultError(
+                "some measurements do not show the expected effect",
+                measurements: self
+            )
+        }
+        return self
+    }
+}

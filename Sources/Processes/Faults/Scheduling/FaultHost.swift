@@ -1,0 +1,50 @@
+import CommandKit
+import FaultModel
+import JSON
+
+/// A step in the life of a fault, for logs and histories.
+public enum FaultEvent {
+    /// All affected processes have confirmed the start of an occurrence.
+    case started(Occurrence)
+    /// All affected processes have confirmed the end of an occurrence.
+    case ended(Occurrence)
+    /// The fault is no longer listed.
+    case finished
+    /// A start or a heal failed, for this reason.
+    case failed(String)
+}
+
+/// The cluster as the ``FaultScheduler`` sees it.
+///
+/// The host reads the desired state from the scheduler's plan. A scope only tells it where to look.
+@MainLoop protocol FaultHost: AnyObject {
+    var isStopping: Bool { get }
+    /// The process of each node; a change invalidates a probe that was running.
+    var processIDs: [Int32?] { get }
+
+    /// The cluster's current members.
+    var targets: FaultTargets { get }
+
+    /// Checks the preconditions that need a request to a node.
+    func prepare(_ fault: Fault) async throws(FaultError) -> FaultPreparation
+    /// Checks the preconditions that must hold at the instant of the start.
+    func check(_ fault: Fault) throws(FaultError)
+    /// Collects the counters of processes that the fault is about to make unreachable.
+    func collectCounters(before fault: Fault) async
+    /// Returns the probes for a change of the plan, before any process has seen that change.
+    func probes(of fault: Fault, _ change: PlanChange) -> [Probe]
+
+    /// Kills, suspends and resumes local processes now.
+    func signal(_ scope: FaultScope)
+    /// Sends the plan to nodes, agents and the gateway, and returns what they did not confirm.
+    func deliver(_ scope: FaultScope) async -> [String]
+    /// Waits until killed processes have exited, and wipes their disks if the scope says so.
+    func finishKills(_ scope: FaultScope) async throws(FaultError)
+    /// Starts the nodes that a fault has released, and waits until they can serve.
+    func recover(_ scope: FaultScope, untilReady: Bool) async throws(FaultError)
+
+    /// Updates an occurrence in the dashboard's timeline.
+    func show(_ occurrence: Occurrence, of fault: ActiveFault)
+    /// Writes an event to the log and the history.
+    func record(_ event: FaultEvent, of fault: ActiveFault) async
+}

@@ -1,0 +1,471 @@
+public import CommandKit
+public import ControlAPI
+import EventLoop
+public import FaultModel
+import JSON
+import Primitives
+public import Topology
+
+/// Starts and ends faults on time, whatever else is active.
+///
+/// The scheduler owns the ``FaultPlan``, the desired state of the cluster. Each start or end has
+/// three steps:
+///
+/// 1. An ``Agenda`` action changes the plan and signals processes, without waiting for anything.
+/// 2. A task sends the new settings, and records when the last process confirmed them.
+/// 3. The ``Prober`` verifies the effect.
+///
+/// Step 1 never waits for step 2 or 3 of any fault. A fault is listed from its first start until
+/// its last end is confirmed. An unconfirmed end is retried.
+@MainLoop public final class FaultScheduler {
+    public private(set) var plan: FaultPlan
+    public let prober: Prober
+    private unowned let host: any FaultHost
+    private let loop: EventLoop
+    private let agenda: Agenda
+    /// Held from the check of a disk wipe until the disks are erased.
+    private let wipeTurn: Turnstile
+    /// The faults that have started and not finished, the oldest first.
+    private var running: [ActiveFault] = []
+    /// Unlisted faults that a repeated heal still finds: their heal is being verified, or failed.
+    private var recent: [ActiveFault] = []
+    private var lastID = 0
+
+    private static let runningMax = 1_000
+    private static let recentMax = 32
+    /// How far ahead a request may set its start.
+    private static let leadMax: Nanoseconds = .seconds(10)
+    /// How long before a planned start the counters of its processes are collected.
+    private static let collectionLead: Nanoseconds = .milliseconds(100)
+    private static let retryMillisecondsMax: UInt64 = 1_000
+    /// The ID under which the plan holds ``holdReplication(of:)``.
+    private static let holdID = 0
+
+    init(_ plan: FaultPlan, host: any FaultHost, wipeTurn: Turnstile, on loop: EventLoop) {
+        self.plan = plan
+        self.host = host
+        self.wipeTurn = wipeTurn
+        self.loop = loop
+        self.agenda = Agenda(on: loop)
+        self.prober = Prober(host)
+    }
+
+    /// The listed faults, the oldest first.
+    public var faults: [ActiveFault] { self.running.filter(\.isListed) }
+
+    /// Finds a fault to heal by its name, or by that of any of its occurrences.
+    public func fault(named name: String) -> ActiveFault? {
+        (self.faults + self.recent).first { name == $0.name || name.hasPrefix($0.name + ".") }
+    }
+
+    // MARK: Injecting
+
+    /// Starts a fault now or at the request's `atNs`, and returns when its probes have finished.
+    ///
+    /// It rolls back a fault that does not take effect. Nothing happens if `isWanted` returns false
+    /// at the start.
+    public func inject(
+        _ request: FaultRequest,
+        isWanted: @escaping @MainLoop () -> Bool
+    ) async throws(FaultError) -> ActiveFault {
+        let (active, probes) = try await self.startFirst(request, isWanted)
+        let first = active.first
+        if first.failure == nil, !active.fault.lasts { await first.recovered.wait() }
+        do throws(FaultError) {
+            if let failure = first.failure, !first.isRecorded || !active.fault.lasts {
+                throw failure
+            }
+            let limit = active.fault.lasts ? first.lifted : nil
+            let measurements = await self.prober.measure(probes, of: active.id, until: limit)
+            active.proof = try measurements.proven() + active.preparation.losses
+        } catch {
+            active.proof = error.measurements
+            throw await self.rollBack(active, after: error)
+        }
+        await first.startRecorded.wait()
+        // The response reports how long a fault that is already over was active.
+        if active.ending != nil { await Latch(either: active.unlisted, active.healAttempt).wait() }
+        self.host.show(first, of: active)
+        return active
+    }
+
+    /// Returns once the first start is complete, with the probes that verify it.
+    private func startFirst(
+        _ request: FaultRequest,
+        _ isWanted: @escaping @MainLoop () -> Bool
+    ) async throws(FaultError) -> (ActiveFault, [Probe]) {
+        let targets = self.host.targets
+        let fault = try Fault(request.spec, targets)
+        let schedule = try FaultSchedule(request.timing, of: fault, in: targets.topology)
+        let planned = try self.plannedStart(request.timing.atNs)
+        if fault.wipes { await self.wipeTurn.enter() }
+        defer { if fault.wipes { self.wipeTurn.leave() } }
+        if planned == nil { try self.host.check(fault) }
+        let preparation = try await self.host.prepare(fault)
+        if let planned {
+            self.collectCounters(before: fault, at: planned)
+        } else {
+            await self.host.collectCounters(before: fault)
+        }
+        // A fault that starts late keeps its length.
+        let origin = max(planned ?? 0, self.loop.now)
+        let result: Result<(ActiveFault, [Probe]), FaultError> = await withCheckedContinuation {
+            continuation in
+            self.agenda.add(at: origin) {
+                do throws(FaultError) {
+                    guard isWanted() else { throw FaultError("the request was cancelled") }
+                    let times = (planned ?? origin, origin)
+                    let active = try self.admit(request, schedule, preparation, times)
+                    continuation.resume(returning: .success((active, self.start(active))))
+                } catch {
+                    continuation.resume(returning: .failure(error))
+                }
+            }
+        }
+        let (active, probes) = try result.get()
+        await active.first.applied.wait()
+        return (active, probes)
+    }
+
+    private func plannedStart(_ time: UInt64) throws(FaultError) -> UInt64? {
+        guard time <= self.loop.now + Self.leadMax else {
+            throw FaultError(
+                "\"atNs\" is more than \(Figures.duration(Self.leadMax)) ahead",
+                hint: "It is a time on this machine's monotonic clock, in nanoseconds."
+            )
+        }
+        return time == 0 ? nil : time
+    }
+
+    @discardableResult
+    private func collectCounters(before fault: Fault, at start: UInt64) -> Agenda.Ticket {
+        self.agenda.add(at: start - min(start, Self.collectionLead)) {
+            MainLoop.start { await self.host.collectCounters(before: fault) }
+        }
+    }
+
+    private func admit(
+        _ request: FaultRequest,
+        _ schedule: FaultSchedule,
+        _ preparation: FaultPreparation,
+        _ times: (planned: UInt64, origin: UInt64)
+    ) throws(FaultError) -> ActiveFault {
+        guard !self.host.isStopping else { throw FaultError("the cluster is stopping") }
+        guard self.running.count < Self.runningMax else {
+            throw FaultError(
+                "\(Self.runningMax) faults are active, which is the limit",
+                hint: "Heal them: atoll heal --all"
+            )
+        }
+        // Nodes may have joined or left since the request arrived.
+        let fault = try Fault(request.spec, self.host.targets)
+        try self.host.check(fault)
+        var untimed = request
+        untimed.timing.atNs = 0
+        self.lastID += 1
+        let active = ActiveFault(
+            id: self.lastID,
+            fault,
+            untimed,
+            schedule,
+            preparation,
+            plannedStart: times.planned,
+            origin: times.origin,
+            now: self.loop.now
+        )
+        self.running.append(active)
+        return active
+    }
+
+    private func rollBack(_ active: ActiveFault, after error: FaultError) async -> FaultError {
+        _ = await self.heal([active], as: .withoutEffect)
+        var result = error
+        guard active.isListed else { return result }
+        if let problem = active.problem {
+            result.hint = "The rollback also failed: \(problem)"
+        } else if result.hint.isEmpty {
+            result.hint = "The fault was rolled back."
+        }
+        return result
+    }
+
+    // MARK: Starting an occurrence
+
+    /// Puts the fault's latest occurrence into the plan; the first one returns probes.
+    @discardableResult
+    private func start(_ active: ActiveFault) -> [Probe] {
+        let (fault, occurrence) = (active.fault, active.occurrence)
+        // The previous occurrence may still hold an endpoint while its nodes recover.
+        self.plan.remove(fault: active.id)
+        let former = self.plan
+        fault.enter(active.id, into: &self.plan)
+        fault.enterOnce(active.id, into: &self.plan)
+        let change = self.change(of: active, from: former)
+        let probes = occurrence.number == 1 ? self.host.probes(of: fault, change) : []
+        var scope = self.plan.scope(of: active.id)
+        if fault.wipes { scope.wiped = fault.nodes }
+        self.host.signal(scope)
+        self.host.show(occurrence, of: active)
+        if let end = occurrence.plannedEnd {
+            active.tickets = [self.agenda.add(at: end) { self.expire(active) }]
+        }
+        self.prober.beginWork(of: active.id)
+        MainLoop.start { [scope] in await self.confirmStart(of: active, occurrence, scope) }
+        // A restart releases nodes from other faults.
+        if !fault.lasts {
+            self.finish(self.emptied.filter { !$0.schedule.repeats }, as: .restarted)
+        }
+        return probes
+    }
+
+    private func confirmStart(
+        of active: ActiveFault,
+        _ occurrence: Occurrence,
+        _ scope: FaultScope
+    ) async {
+        let problems = await self.host.deliver(scope)
+        occurrence.appliedAt = self.loop.now
+        var failure: FaultError?
+        do throws(FaultError) {
+            try await self.host.finishKills(scope)
+            guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        } catch {
+            failure = error
+        }
+        occurrence.failure = failure
+        // Only the first occurrence is rolled back. A later one may have had part of its effect.
+        occurrence.isRecorded = failure == nil || occurrence.number > 1
+        occurrence.applied.open()
+        self.prober.endWork(of: active.id)
+        defer { occurrence.startRecorded.open() }
+        guard occurrence.isRecorded else { return }
+        if !active.fault.lasts { self.expire(active) }
+        await self.host.record(.started(occurrence), of: active)
+        if let failure, occurrence.number > 1 {
+            let text = "\(occurrence.name) did not take full effect: \(failure.message)"
+            await self.host.record(.failed(text), of: active)
+        }
+    }
+
+    /// Ends the latest occurrence on schedule, and plans the next one.
+    private func expire(_ active: ActiveFault) {
+        guard active.ending == nil, !self.host.isStopping else { return }
+        guard let next = self.nextOccurrence(of: active) else {
+            return self.finish([active], as: .byItself)
+        }
+        self.lift([active])
+        let due = active.origin + active.schedule.start(of: next)
+        active.tickets = [
+            self.collectCounters(before: active.fault, at: due),
+            self.agenda.add(at: due) { self.startNext(of: active) },
+        ]
+    }
+
+    private func nextOccurrence(of active: ActiveFault) -> Int? {
+        let elapsed = self.loop.now - active.origin
+        return active.schedule.occurrence(after: active.occurrence.number, elapsed: elapsed)
+    }
+
+    private func startNext(of active: ActiveFault) {
+        guard !self.host.isStopping else { return }
+        guard let number = self.nextOccurrence(of: active) else {
+            return self.finish([active], as: .byItself)
+        }
+        guard let fault = try? Fault(active.request.spec, self.host.targets) else {
+            return self.finish([active], as: .removed)
+        }
+        let due = active.origin + active.schedule.start(of: number)
+        let end = fault.lasts ? due + active.schedule.duration : nil
+        active.fault = fault
+        active.problem = nil
+        active.skipped += number - active.occurrence.number - 1
+        active.occurrence = Occurrence(
+            number,
+            of: active.id,
+            from: due,
+            until: end,
+            now: self.loop.now
+        )
+        self.start(active)
+    }
+
+    private func change(of active: ActiveFault, from former: FaultPlan) -> PlanChange {
+        let occurrence = active.occurrence
+        return PlanChange(
+            fault: active.id,
+            former: former,
+            at: self.loop.now,
+            activeFor: occurrence.liftedAt.map { $0 - occurrence.startedAt },
+            preparation: active.preparation
+        )
+    }
+
+    // MARK: Healing
+
+    /// Ends these faults, or all, at the same instant.
+    ///
+    /// It returns when each heal is verified, or an attempt has failed and is being retried.
+    ///
+    /// - Returns: the listed faults among them, the latest first.
+    public func heal(_ faults: [ActiveFault]? = nil, as end: FaultStatus.End = .healed) async
+        -> [ActiveFault]
+    {
+        guard !self.host.isStopping else { return [] }
+        let faults = faults ?? self.running
+        let attempts = faults.map(\.healAttempt)
+        // A single restart ends by itself, unless its start has failed.
+        self.finish(faults.filter { $0.isListed || end == .withoutEffect }, as: end)
+        for attempt in attempts { await attempt.wait() }
+        return faults.filter(\.isListed).reversed()
+    }
+
+    /// Ends faults permanently, unless they are already ending.
+    private func finish(_ faults: [ActiveFault], as end: FaultStatus.End) {
+        let faults = faults.filter { $0.ending == nil }
+        for active in faults {
+            active.ending = end
+            for ticket in active.tickets { self.agenda.cancel(ticket) }
+        }
+        self.lift(faults.filter { $0.occurrence.liftedAt == nil })
+        for active in faults { MainLoop.start { await self.unlist(active) } }
+    }
+
+    /// Takes the latest occurrences of these faults out of the plan.
+    private func lift(_ faults: [ActiveFault]) {
+        let former = self.plan
+        for active in faults { self.plan.lift(fault: active.id) }
+        for active in faults {
+            active.occurrence.liftedAt = self.loop.now
+            guard active.fault.lasts, [.healed, .byItself].contains(active.ending) else { continue }
+            let change = self.change(of: active, from: former)
+            active.healProbes = self.host.probes(of: active.fault, change)
+        }
+        for active in faults {
+            let (occurrence, scope) = (active.occurrence, former.scope(of: active.id))
+            self.host.signal(scope)
+            occurrence.lifted.open()
+            self.host.show(occurrence, of: active)
+            self.prober.beginWork(of: active.id)
+            MainLoop.start { await self.confirmEnd(of: active, occurrence, scope) }
+        }
+    }
+
+    private func confirmEnd(
+        of active: ActiveFault,
+        _ occurrence: Occurrence,
+        _ scope: FaultScope
+    ) async {
+        var lifted = scope
+        if scope.hasProcesses { lifted.endpoints = [] }
+        await self.deliverEnd(lifted, of: active, occurrence)
+        await occurrence.applied.wait()
+        if active.fault.lasts { occurrence.endedAt = self.loop.now }
+        do throws(FaultError) {
+            // No replica can admit a node to a partition that a forced restart has destroyed.
+            let isLost = !active.fault.lasts && !active.preparation.losses.isEmpty
+            try await self.host.recover(scope, untilReady: !isLost)
+        } catch {
+            occurrence.failure = occurrence.failure ?? error
+            if active.isListed, active.occurrence === occurrence { active.problem = error.message }
+        }
+        if scope.hasProcesses, active.occurrence === occurrence {
+            self.plan.remove(fault: active.id)
+            await self.deliverEnd(FaultScope(endpoints: scope.endpoints), of: active, occurrence)
+        }
+        occurrence.endedAt = occurrence.endedAt ?? self.loop.now
+        await occurrence.startRecorded.wait()
+        if occurrence.isRecorded { await self.host.record(.ended(occurrence), of: active) }
+        occurrence.recovered.open()
+        self.host.show(occurrence, of: active)
+        self.prober.endWork(of: active.id)
+    }
+
+    /// Sends the end of an occurrence until it is confirmed, or the next occurrence has started.
+    private func deliverEnd(
+        _ scope: FaultScope,
+        of active: ActiveFault,
+        _ occurrence: Occurrence
+    ) async {
+        let earlier = active.problem
+        var pause: UInt64 = 50
+        while active.occurrence === occurrence, !self.host.isStopping {
+            let problems = await self.host.deliver(scope)
+            guard active.occurrence === occurrence else { return }
+            guard !problems.isEmpty else { return active.problem = earlier }
+            let problem = problems.joined(separator: "; ")
+            let isNews = active.problem != problem
+            active.problem = problem
+            active.healAttempt.open()
+            active.healAttempt = Latch()
+            active.hasFailedHeal = true
+            if isNews {
+                let text = "healing \(occurrence.name) failed and is being retried: \(problem)"
+                await self.host.record(.failed(text), of: active)
+            }
+            await self.loop.sleep(milliseconds: pause)
+            pause = min(2 * pause, Self.retryMillisecondsMax)
+        }
+    }
+
+    /// Stops listing a fault once its last end is confirmed, and then verifies the heal.
+    private func unlist(_ active: ActiveFault) async {
+        let (occurrence, probes) = (active.occurrence, active.healProbes)
+        active.healProbes = []
+        await occurrence.recovered.wait()
+        active.end = active.ending
+        self.running.removeAll { $0 === active }
+        active.unlisted.open()
+        if active.isListed { self.recent = self.recent.suffix(Self.recentMax - 1) + [active] }
+        defer { active.healAttempt.open() }
+        guard !self.host.isStopping else { return }
+        await self.host.record(.finished, of: active)
+        if active.problem == nil {
+            active.healProof = await self.prober.measure(probes, of: active.id)
+            if !active.healProof.allSatisfy(\.ok) {
+                active.problem = "some measurements do not show the expected state"
+            }
+            self.host.show(occurrence, of: active)
+        }
+        if let problem = active.problem, !self.host.isStopping {
+            await self.host.record(.failed("\(active.name) has ended, but \(problem)"), of: active)
+        } else if !active.hasFailedHeal {
+            self.recent.removeAll { $0 === active }
+        }
+    }
+
+    // MARK: Changes of the cluster
+
+    /// The faults whose occurrence has nothing left in the plan.
+    private var emptied: [ActiveFault] {
+        self.running.filter { $0.occurrence.liftedAt == nil && !self.plan.holds(fault: $0.id) }
+    }
+
+    /// Applies the active faults to the members of a new topology.
+    ///
+    /// A node that joins an isolated region is isolated too. A fault without any target ends.
+    public func follow(_ topology: Topology) {
+        let former = self.plan
+        self.plan = former.rebased(on: topology)
+        for active in self.running
+        where active.occurrence.liftedAt == nil && former.holds(fault: active.id) {
+            guard let fault = try? Fault(active.request.spec, self.host.targets) else {
+                continue
+            }
+            active.fault = fault
+            fault.enter(active.id, into: &self.plan)
+        }
+        self.finish(self.emptied.filter { former.holds(fault: $0.id) }, as: .removed)
+    }
+
+    /// Releases a DAX node that has left the cluster from all faults.
+    public func forget(daxNode name: String) {
+        let emptied = self.plan.dax.forget(name)
+        self.finish(self.running.filter { emptied.contains($0.id) }, as: .removed)
+    }
+
+    /// Pauses replication in the plan without a listed fault; an empty set ends that pause.
+    public func holdReplication(of pairs: Set<RegionPair>) {
+        self.plan.remove(fault: Self.holdID)
+        if !pairs.isEmpty { self.plan.add(fault: Self.holdID, pausing: pairs) }
+    }
+}

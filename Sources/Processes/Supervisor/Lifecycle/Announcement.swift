@@ -1,0 +1,266 @@
+import ClusterFiles
+import ClusterProcesses
+import ClusterReports
+import CommandKit
+import EventLoop
+import FaultModel
+import Faults
+import JSON
+import Primitives
+import Telemetry
+import Topology
+import Tracing
+
+/// Prints the endpoints and round trips once the cluster serves.
+@MainLoop struct Announcement {
+    let faults: FaultController
+    private var telemetry: Telemetry { self.faults.telemetry }
+    private var processes: Processes { self.faults.processes }
+    private var cluster: ClusterContext { self.faults.cluster }
+
+    /// A pair of regions and what a probe between them measured.
+    struct RoundTrip {
+        var from: String
+        var to: String
+        var asked: Nanoseconds
+        var measured: Nanoseconds?
+        /// Of the real network, between hosts.
+        var distance: Nanoseconds?
+        var isAsAsked: Bool
+    }
+
+    /// Who can come in, unless that is this machine alone and nobody is asked for anything.
+    private func tellOfDoors() {
+        let security = self.cluster.topology.security
+        if !security.isOff { self.cluster.say("  security: \(security.text)") }
+        if let authority = self.authority {
+            self.cluster.say("  trust its certificate: --cacert \(authority)")
+        }
+        guard !self.cluster.options.address.isLoopback else { return }
+        let isClear = security.tls != .required
+        self.cluster.say(
+            self.cluster.style.yellow("  listening on \(self.cluster.options.address.text): ")
+                + (security.signatures == .checked
+                    ? "any client with an access key can connect"
+                        + (isClear ? ", even without TLS" : "")
+                    : "any client that can reach these ports can read and write everything;\n  no "
+                        + "credentials are checked")
+        )
+    }
+
+    /// The file of who has signed the endpoints' certificate, if the cluster has it.
+    private var authority: String? {
+        let path = self.cluster.directory.certificates + "/ca.pem"
+        return self.cluster.topology.security.tls != .off && Files.exists(path)
+            ? StartCommand.quoted(path) : nil
+    }
+
+    private var credentialsLine: String {
+        let keys =
+            self.cluster.topology.security.signatures == .checked
+            ? "eval \"$(atoll key env --cluster \(self.cluster.options.cluster))\""
+            : "export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local"
+        return (self.authority.map { "export AWS_CA_BUNDLE=\($0)\n        " } ?? "") + keys
+    }
+
+    func announce() async {
+        let trips = await self.measureRoundTrips()
+        self.cluster.say(self.endpointTable)
+        if let hosts = self.processes.hosts?.report(self.processes.nodes) {
+            self.cluster.say(
+                String(HostView(["hosts": hosts], self.cluster.style).text(indent: 2).dropLast())
+            )
+        }
+        let dax = DaxTables(
+            clusters: self.processes.dax.clusters.map(\.json),
+            style: self.cluster.style
+        ).endpoints
+        if !dax.isEmpty { self.cluster.say(String(dax.dropLast())) }
+        if let status = await self.processes.routes.status() {
+            let doors = RouteView(json: status, style: self.cluster.style).doors
+            for line in doors.split(separator: "\n") { self.cluster.say("  " + line) }
+        }
+        self.tellOfDoors()
+        for line in self.cluster.topology.modeLines { self.cluster.say("  " + line) }
+        if !trips.isEmpty { self.cluster.say(self.roundTripText(trips)) }
+        if let traces = self.cluster.options.traces {
+            self.cluster.say(
+                "  sending traces to \(traces.address): sampling \(traces.shareText) of requests, "
+                    + "unless the client sets the sampling flag"
+            )
+        }
+        let delay = self.cluster.topology.replication
+        if !delay.isNone {
+            self.cluster.say(
+                "  added replication lag: \(Quantity.text(nanoseconds: delay.delay)) to "
+                    + "\(Quantity.text(nanoseconds: delay.longest))"
+            )
+        }
+        let home = self.cluster.topology.region(self.cluster.topology.defaultRegion).name
+        let serving = self.processes.nodes.filter { $0.condition == .ready }.map(\.region)
+        let endpoint = "\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"
+        let region = serving.contains(home) ? home : serving.first ?? home
+        self.cluster.say(
+            """
+              dashboard  http://127.0.0.1:\(self.cluster.ports.control)  (Prometheus: /metrics)
+              try:  export AWS_ENDPOINT_URL_DYNAMODB=\(endpoint)
+                    export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_LAMBDA=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_CLOUDWATCH=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_DAX=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_KMS=$AWS_ENDPOINT_URL_DYNAMODB
+                    \(self.credentialsLine)
+                    aws dynamodb list-tables --region \(region)
+            """
+        )
+        await self.tellOfNewRegions()
+        self.tellOfEnd()
+    }
+
+    private func tellOfEnd() {
+        let elapsed = Figures.duration(self.cluster.loop.now - self.cluster.startedAt)
+        guard self.processes.hosts == nil else {
+            let end = "\(self.end) heals all faults and leaves the nodes running"
+            return self.cluster.say(self.cluster.style.dim("  attached after \(elapsed); \(end)"))
+        }
+        let contents = self.cluster.options.admission.beginsAnew ? ", empty" : ""
+        let damaged = self.processes.nodes.filter(\.isDamaged).map(\.name)
+        let missing =
+            damaged.isEmpty
+            ? "" : self.cluster.style.red(" without \(NameList.text(damaged, max: 8))")
+        self.cluster.say(
+            self.cluster.style.dim(
+                "  ready after \(elapsed)\(contents)\(missing); "
+                    + "data in \(self.cluster.directory.path); "
+                    + "\(self.end) stops it"
+            )
+        )
+    }
+
+    /// What ends this cluster.
+    private var end: String {
+        self.cluster.options.start.isDetached
+            ? "atoll down" + ClusterDirectory.choice(of: self.cluster.options.cluster) : "Ctrl-C"
+    }
+
+    /// Which tables regions without any can be given, and how.
+    private func tellOfNewRegions() async {
+        let served = self.cluster.charter.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
+        let joining = self.cluster.options.admission.joining.filter { !served.contains($0) }
+        guard !joining.isEmpty else { return }
+        await self.telemetry.changes.look()
+        let regions = self.cluster.regionNames.filter {
+            !self.cluster.options.admission.joining.contains($0)
+        }
+        // A strong table takes no new replica.
+        let strong = Set(self.telemetry.changes.census.strongTables.map(\.name))
+        let donor = regions.lazy.map { region in
+            (
+                region,
+                self.telemetry.changes.census.tableNames(in: region).filter { !strong.contains($0) }
+            )
+        }.first { !$0.1.isEmpty }
+        for region in joining {
+            self.cluster.say(
+                "  \(region) is new and has no tables yet; to add a replica:\n        "
+                    + ReplicaHint.command(
+                        to: region,
+                        from: donor?.0 ?? regions[0],
+                        table: donor?.1.first ?? "TABLE"
+                    )
+            )
+        }
+    }
+
+    private var endpointTable: String {
+        func count(_ nodes: [NodeProcess]) -> TableCell {
+            let ready = nodes.count { $0.condition == .ready }
+            return ready == nodes.count
+                ? .number("\(ready)") : .warningNumber("\(ready) of \(nodes.count)")
+        }
+        var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
+        table.row([
+            .plain("any (from signature)"),
+            .plain("\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"),
+            count(self.processes.members), .plain(""),
+        ])
+        for region in self.cluster.topology.presentRegions {
+            table.row([
+                .plain(region.name),
+                .plain(
+                    "\(self.cluster.scheme)://127.0.0.1:"
+                        + "\(self.cluster.ports.regions[Int(region.id.rank)])"
+                ),
+                count(self.processes.members.filter { $0.region == region.name }),
+                .plain(region.zones.joined(separator: " ")),
+            ])
+        }
+        return String(table.rendered(self.cluster.style).dropLast())
+    }
+
+    private func firstRunning(in region: Int) -> Int {
+        let members = self.cluster.topology.regions[region].nodes.map { Int($0.index) }
+        return members.first { self.processes.nodes[$0].answers } ?? members[0]
+    }
+
+    /// Probes every pair of regions at once, from the first node of one to the first of the other,
+    /// again while the streams between them are still being connected.
+    private func measureRoundTrips() async -> [RoundTrip] {
+        var pairs: [(from: Int, to: Int)] = []
+        let ranks = self.cluster.topology.presentRanks
+        for from in ranks {
+            for to in ranks where from < to { pairs.append((from, to)) }
+        }
+        let links = pairs.map { pair in
+            DirectedLink(
+                from: self.firstRunning(in: pair.from),
+                to: self.firstRunning(in: pair.to)
+            )
+        }
+        let deadline = self.cluster.loop.now + 2_000_000_000
+        while true {
+            let probes = await self.faults.probes.probe(
+                links.map { ($0, self.processes.plan.expectation($0)) },
+                count: 3
+            )
+            let trips = pairs.indices.map { index in
+                let probe = probes[index]
+                let expectation = self.processes.plan.expectation(links[index])
+                return RoundTrip(
+                    from: self.cluster.topology.regions[pairs[index].from].name,
+                    to: self.cluster.topology.regions[pairs[index].to].name,
+                    asked: expectation.roundTrip,
+                    measured: probe?.roundTripMedian,
+                    distance: probe?.distance,
+                    isAsAsked: probe.map(expectation.accepts) ?? false
+                )
+            }
+            if trips.allSatisfy(\.isAsAsked) || self.cluster.loop.now > deadline { return trips }
+            await self.cluster.loop.sleep(milliseconds: 20)
+        }
+    }
+
+    private func roundTripText(_ trips: [RoundTrip]) -> String {
+        let wrong = trips.filter { !$0.isAsAsked }
+        guard trips.count <= 10 else {
+            // Too many for a start-up; `atoll topology show` lists what is asked.
+            let list = wrong.map { "\n  " + self.cluster.style.red("✗ ") + self.text($0) }
+            return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
+                + "as configured" + list.joined()
+        }
+        let lines = trips.map { trip in
+            (trip.isAsAsked ? "" : self.cluster.style.red("✗ ")) + self.text(trip)
+        }
+        return "  round trips measured: " + lines.joined(separator: "\n                        ")
+    }
+
+    private func text(_ trip: RoundTrip) -> String {
+        let measured = trip.measured.map(Figures.milliseconds) ?? "no answer"
+        let real =
+            trip.distance.map { ", plus \(Figures.milliseconds($0)) real network latency" } ?? ""
+        return "\(trip.from) ⇄ \(trip.to) \(measured) (configured "
+            + "\(Figures.milliseconds(trip.asked))\(real))"
+    }
+}

@@ -1,0 +1,81 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import EventLoop
+import Glibc
+import Primitives
+import Topology
+import Tracing
+
+/// Starts `atoll up` again in a session of its own and waits until it serves.
+enum Detachment {
+    static func run(
+        _ options: SupervisorOptions,
+        _ console: Console
+    ) throws(ClusterError) -> Int32 {
+        let directory = ClusterDirectory(cluster: options.cluster)
+        do throws(FileError) {
+            try Files.createDirectory(directory.path)
+            try Files.write([], to: directory.supervisorLog)
+        } catch {
+            throw ClusterError(error)
+        }
+        let log = open(directory.supervisorLog, O_WRONLY | O_APPEND | O_CLOEXEC)
+        defer { close(log) }
+        let child = ChildProcess.Command(
+            options.program,
+            options.start.detachedWords,
+            output: log,
+            shared: options.lock.file
+        )
+        let state = try MainLoop.run { loop in await self.wait(for: child, directory, loop) }
+        let text = (try? Files.read(directory.supervisorLog)) ?? []
+        let output = String(decoding: text, as: UTF8.self)
+        guard let state else {
+            // On a full disk it could not even say why.
+            if output.isEmpty, !Files.write([0x0A], to: log) {
+                let path = directory.supervisorLog
+                throw ClusterError(FileError("write", path))
+            }
+            throw ClusterError.failedStart(output, log: directory.supervisorLog)
+        }
+        console.print(output)
+        console.print(
+            console.style.dim(
+                "  process \(state.pid) runs in the background; its log is "
+                    + "\(directory.supervisorLog)\n"
+            )
+        )
+        return ExitCode.done
+    }
+
+    /// The state of the started supervisor once it is ready, or nil when it ended before.
+    @MainLoop private static func wait(
+        for command: ChildProcess.Command,
+        _ directory: ClusterDirectory,
+        _ loop: EventLoop
+    ) async -> ClusterState? {
+        // Who interrupts a start wants no cluster, and would not learn that there is one: signals
+        // are listened for before there is.
+        var isWanted = true
+        var child: ChildProcess?
+        for number in Inheritance.stopSignals {
+            _ = try? loop.onSignal(number) {
+                isWanted = false
+                try? child?.kill(SIGTERM)
+            }
+        }
+        var hasEnded = false
+        child = try? loop.spawn(command, onExit: { _, _ in hasEnded = true })
+        guard let pid = child?.pid else { return nil }
+        while !hasEnded {
+            if isWanted, let state = ClusterState.read(from: directory), state.pid == pid,
+                state.phase == .ready
+            {
+                return state
+            }
+            await loop.sleep(milliseconds: 20)
+        }
+        return nil
+    }
+}

@@ -1,0 +1,247 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import Dashboard
+import EventLoop
+import Faults
+import Glibc
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+import Telemetry
+import Topology
+
+/// The checks and waits of a cluster's start.
+@MainLoop struct Startup {
+    let faults: FaultController
+    var telemetry: Telemetry { self.faults.telemetry }
+    var processes: Processes { self.faults.processes }
+    var cluster: ClusterContext { self.faults.cluster }
+
+    /// Who has these ports and how to stop that; and how to start on others.
+    func portHint(_ taken: Set<UInt16>) -> String {
+        let other = self.cluster.options.start.onFreePorts(
+            self.cluster.topology,
+            beyond: self.cluster.options.portOffset
+        )
+        let holder = Neighbours.running.first { other in
+            let ports =
+                [other.gatewayPort, other.controlPort] + other.regions.map(\.port)
+                + other.dax.map(\.port)
+            return !taken.isDisjoint(with: ports + other.nodes.map(\.port))
+        }
+        return holder.map {
+            "Cluster \($0.name) uses these ports; stop it: "
+                + $0.command("down --cluster \($0.name)") + "; or start beside it: \(other)"
+        } ?? "Stop that process; or start on other ports: \(other)"
+    }
+
+    /// Reports every port that somebody else has, at once.
+    func checkPorts() async throws(ClusterError) {
+        let address = self.cluster.options.address
+        try self.checkIsHere(address)
+        let check = PortCheck(on: self.cluster.loop)
+        let far = self.cluster.topology.hosts(portOffset: self.cluster.options.portOffset)
+        var taken = await check.taken(
+            self.cluster.ports.all(self.cluster.topology).filter { far[$0.port] == nil }
+        )
+        if !address.isLoopback, taken.isEmpty {
+            taken = await check.taken(
+                self.cluster.ports.endpoints(self.cluster.topology),
+                at: address
+            )
+        }
+        guard !taken.isEmpty else { return }
+        let listedMax = 4
+        var text = taken.prefix(listedMax).map(\.text).joined(separator: "\n       ")
+        if taken.count > listedMax {
+            text += "\n       and \(taken.count - listedMax) more ports"
+        }
+        throw ClusterError(text, hint: self.portHint(Set(taken.map(\.port))))
+    }
+
+    private func checkIsHere(_ address: ListenAddress) throws(ClusterError) {
+        do throws(LoopError) {
+            try self.cluster.loop.listen(port: 0, at: address) { $0.abort() }.close()
+        } catch {
+            throw ClusterError(
+                "\(address.text) is not an address of this machine",
+                hint: "\"ip -brief address\" lists them; 0.0.0.0 stands for all."
+            )
+        }
+    }
+
+    /// All nodes have served: from now on one without data has lost them.
+    func settle() {
+        for region in Set(self.processes.nodes.filter { $0.condition == .ready }.map(\.region)) {
+            self.cluster.membership.settle(region)
+        }
+        do throws(FileError) {
+            try self.cluster.store.saveCharter()
+        } catch {
+            self.cluster.say(self.cluster.style.yellow("warning: ") + error.description)
+        }
+    }
+
+    /// Whether a node's disk has refused writes for as long as a hiccup may take.
+    private func isStalled(_ node: NodeProcess) -> Bool {
+        node.stall != nil && self.cluster.loop.now - node.startedAt > 5_000_000_000
+    }
+
+    /// The nodes that a start waits for: none that joins or leaves.
+    private var settled: [NodeProcess] {
+        self.processes.nodes.filter { self.cluster.standing(of: $0) == .member }
+    }
+
+    /// A region goes on without nodes whose data are damaged, as long as it has a majority.
+    private func checkDead() async throws(ClusterError) {
+        if let dead = self.settled.first(where: { $0.condition == .dead && !$0.isDamaged }) {
+            throw ClusterError(
+                "\(dead.name) exited during startup: \(self.processes.ending(of: dead))",
+                hint: "Its log: \(self.cluster.directory.nodeLog(dead.name))"
+            )
+        }
+        for region in self.cluster.regionNames {
+            let members = self.settled.filter { $0.region == region }
+            guard members.contains(where: \.isDamaged),
+                2 * members.count(where: self.isUseless) >= members.count
+            else { continue }
+            // The others may be about to say the same.
+            await self.cluster.loop.sleep(milliseconds: 500)
+            throw self.unusable(region, members.filter(self.isUseless), of: members.count)
+        }
+    }
+
+    /// Its data are damaged or gone.
+    private func isUseless(_ node: NodeProcess) -> Bool {
+        node.isDamaged || !self.cluster.directory.holdsData(of: node.name)
+    }
+
+    private func unusable(_ region: String, _ nodes: [NodeProcess], of count: Int) -> ClusterError {
+        let reasons = nodes.map { node in
+            "\n  \(node.name): "
+                + (node.isDamaged ? self.processes.ending(of: node) : "its data is missing")
+        }.joined()
+        let anew = self.cluster.options.start.line(
+            without: StartCommand.aboutData,
+            adding: [("--fresh-region", region)]
+        )
+        let fromOthers =
+            self.cluster.regionNames.count > 1
+            ? "\n  Or discard this region's data and rebuild it from the others: \(anew)" : ""
+        let fromCopy =
+            nodes.contains { self.processes.starts.isBehind($0.name) }
+            ? "If all disks of the cluster were restored from one copy, made while it was stopped: "
+                + "rm \(StartCommand.quoted(self.cluster.directory.starts))"
+            : "Restore these nodes from a copy of \(self.cluster.directory.nodesDirectory)"
+        return ClusterError(
+            "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes is corrupt "
+                + "or missing" + reasons,
+            hint: fromCopy + fromOthers
+        )
+    }
+
+    func waitUntilReady() async throws(ClusterError) {
+        if let attachment = self.processes.attachment {
+            try await attachment.complete()
+            let deadline =
+                self.cluster.loop.now + self.cluster.options.readyMilliseconds * 1_000_000
+            return try await self.waitUntilGatewayServes(deadline, without: [])
+        }
+        let deadline = self.cluster.loop.now + self.cluster.options.readyMilliseconds * 1_000_000
+        while true {
+            await self.processes.refreshReadiness()
+            if self.cluster.isStopping { throw ClusterError("interrupted", hint: "") }
+            try await self.checkDead()
+            guard self.processes.gateway.condition != .dead else {
+                throw ClusterError(
+                    "the gateway exited during startup: "
+                        + (self.processes.gateway.lastEnd?.how ?? "?")
+                        + self.processes.tail(self.cluster.directory.gatewayLog),
+                    hint: "Its log: \(self.cluster.directory.gatewayLog)"
+                )
+            }
+            let waiting = await self.faults.starter.stillStarting(self.settled)
+            if waiting.isEmpty { break }
+            if let stalled = waiting.first(where: { self.isStalled($0) }) {
+                throw ClusterError(
+                    "\(stalled.name) cannot write: \(stalled.stall ?? "?")",
+                    hint: "Free disk space or fix the error above, then start again."
+                )
+            }
+            guard self.cluster.loop.now < deadline else {
+                let names = waiting.map(\.name).joined(separator: ", ")
+                throw ClusterError(
+                    "not ready after \(self.cluster.options.readyMilliseconds / 1000) s: \(names)"
+                        + self.processes.tail(self.cluster.directory.nodeLog(waiting[0].name)),
+                    hint: "Their logs: \(self.cluster.directory.path)/nodes/*/node.log"
+                )
+            }
+            await self.cluster.loop.sleep(milliseconds: self.processes.nodes.count == 1 ? 4 : 20)
+        }
+        let dead = Set(
+            self.settled.filter { $0.condition != .ready && !$0.isDamaged }.map(\.region)
+        )
+        let lost = await self.telemetry.copies.lost()
+        guard dead.count < self.cluster.regionNames.count else {
+            throw ClusterError(
+                "too many disks are lost: no region has a quorum\n  "
+                    + lost.map(\.text).joined(separator: "\n  "),
+                hint: "Start a separate cluster with --cluster NAME, or restore the missing node "
+                    + "directories in \(self.cluster.directory.nodesDirectory)"
+            )
+        }
+        try await self.waitUntilGatewayServes(deadline, without: dead)
+        self.tell(lost, dead: dead)
+    }
+
+    /// What will never serve again although the cluster does, and the way out.
+    private func tell(_ lost: [LeaderlessGroups], dead: Set<String>) {
+        for groups in lost { self.cluster.note(self.cluster.style.red("lost: ") + groups.text) }
+        for region in self.cluster.regionNames {
+            if dead.contains(region) {
+                self.cluster.say(
+                    "  \(region) is unavailable; other regions keep the writes that had replicated"
+                )
+            }
+            guard let groups = lost.first(where: { $0.region == region }) else { continue }
+            self.cluster.say("  " + groups.wayOut(self.cluster.renewal(of: region)))
+        }
+    }
+
+    private func waitUntilGatewayServes(
+        _ deadline: UInt64,
+        without dead: Set<String>
+    ) async throws(ClusterError) {
+        // Their neighbours are not heard by all.
+        let absent = self.processes.members.filter {
+            $0.condition != .ready && $0.agent != nil || $0.isDamaged
+                || self.cluster.standing(of: $0) != .member
+        }
+        while true {
+            let answer = await self.cluster.http.send(.status(of: self.cluster.ports.gateway))
+            if case .success(let answer) = answer, let regions = answer.json?["regions"]?.array {
+                let served = regions.filter { !dead.contains($0["region"]?.string ?? "") }
+                let isReached = served.flatMap { $0.list("nodes") }.allSatisfy { node in
+                    let health = node["health"]?.string
+                    // How nodes on other hosts hear each other is not up to this start.
+                    if self.processes.hosts != nil, health == "partial" { return true }
+                    return health == "healthy" || !absent.isEmpty && health == "partial"
+                        || absent.contains { $0.name == node["node"]?.string }
+                }
+                if isReached { return }
+            }
+            if self.cluster.isStopping || self.processes.gateway.condition == .dead
+                || self.cluster.loop.now > deadline
+            {
+                throw ClusterError(
+                    "the gateway cannot reach every node"
+                        + self.processes.tail(self.cluster.directory.gatewayLog),
+                    hint: "Its log: \(self.cluster.directory.gatewayLog)"
+                )
+            }
+            await self.cluster.loop.sleep(milliseconds: 10)
+        }
+    }
+}

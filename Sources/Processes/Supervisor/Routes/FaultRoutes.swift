@@ -1,0 +1,34 @@
+import ClusterProcesses
+import ControlAPI
+import ControlServer
+import Faults
+import HTTP
+import JSON
+import Telemetry
+
+extension Supervisor {
+    func addFaultRoutes(to router: inout Router) {
+        let faults = self.faults
+        router.add(SupervisorAPI.faults) { _, _ in FaultList { $0.faults = faults.list } }
+        router.add(SupervisorAPI.injectFault, invalid: Self.invalidFault) {
+            (request, http) async throws(APIError) in
+            try await faults.inject(request, isWanted: http.isWanted)
+        }
+        for route in [SupervisorAPI.heal, SupervisorAPI.healFault] {
+            router.add(route) { (request, _) async throws(APIError) in
+                guard let id = request.id else { return try await faults.healAll() }
+                return try await faults.heal(id: id)
+            }
+        }
+        router.add(SupervisorAPI.healAll) { (_, _) async throws(APIError) in
+            try await faults.healAll()
+        }
+    }
+
+    /// Reports an invalid field like any other reason that a fault cannot start.
+    private static func invalidFault(_ error: APIError) -> APIError {
+        guard !error.message.hasPrefix("the body") else { return error }
+        let hint = "GET /v1/openapi.json describes the fields of each fault."
+        return APIError(409, error.message, hint: hint, details: FaultFailure())
+    }
+}

@@ -1,0 +1,143 @@
+import AWSServiceHosts
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import ControlServer
+import Dashboard
+import EventLoop
+import Faults
+import Glibc
+import Telemetry
+import Timeline
+
+/// Starts and stops the components that run a cluster, and routes control requests to them.
+///
+/// The supervisor decides nothing about data, and no component refers back to it.
+@MainLoop final class Supervisor {
+    let cluster: ClusterContext
+    let processes: Processes
+    let telemetry: Telemetry
+    let faults: FaultController
+    let timeline: Timeline
+    let changes: ChangeDesk
+    /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
+    private(set) lazy var services = ServiceDesk.make(self.faults)
+    private(set) var server: HTTPServer?
+
+    init(_ cluster: ClusterContext) {
+        self.cluster = cluster
+        self.processes = Processes(cluster)
+        self.telemetry = Telemetry(self.processes)
+        self.faults = FaultController(self.telemetry)
+        self.timeline = Timeline(self.faults)
+        let editor = MembershipEditor(faults: self.faults, timeline: self.timeline)
+        self.changes = ChangeDesk(of: editor)
+    }
+
+    /// Runs the cluster until it is asked to stop, and returns the exit status.
+    func run() async -> Int32 {
+        let cluster = self.cluster
+        do throws(LoopError) {
+            for number in Inheritance.stopSignals {
+                try cluster.loop.onSignal(number) { self.requestStop() }
+            }
+            if cluster.options.diesWithParent {
+                try cluster.loop.dieWithParent { self.requestStop() }
+            }
+        } catch {
+            Console().error(error.description)
+            return ExitCode.failed
+        }
+        do throws(ClusterError) {
+            try await self.start()
+        } catch {
+            let wasInterrupted = cluster.isStopping
+            cluster.run.fail(error)
+            await self.stop(phase: wasInterrupted ? .stopped : .failed)
+            return ExitCode.failed
+        }
+        await cluster.run.stopping.wait()
+        cluster.say("stopping \(cluster.options.cluster) …")
+        if cluster.run.failure == nil { await HistoryEnd(telemetry: self.telemetry).endHistory() }
+        await self.stop(phase: .stopped)
+        cluster.say("stopped")
+        return cluster.run.failure == nil ? ExitCode.done : ExitCode.failed
+    }
+
+    /// Begins to stop; a second request kills the nodes at once.
+    private func requestStop() {
+        guard self.cluster.isStopping else { return self.cluster.run.stopping.open() }
+        for node in self.processes.nodes { node.signal(SIGKILL) }
+    }
+
+    private func start() async throws(ClusterError) {
+        let (cluster, processes) = (self.cluster, self.processes)
+        let startup = Startup(faults: self.faults)
+        try await startup.checkPorts()
+        try self.listen(startup)
+        try await processes.attachment?.begin()
+        try cluster.store.prepareDirectory()
+        self.telemetry.wrongClocks.load()
+        try cluster.options.recording?.prepare()
+        try processes.writeState()
+        try processes.gateway.start()
+        let arrival = cluster.options.admission.beginsAnew ? nil : Arrival(in: cluster.directory)
+        for node in processes.members where processes.hosts == nil {
+            try processes.startProcess(node, isTogether: arrival != nil)
+        }
+        processes.saveState()
+        processes.keepDeclaredDax()
+        // The KMS host must exist before agents can hand over their keys.
+        let services = self.services
+        try await startup.waitUntilReady()
+        try await services.dax.resume()
+        try await processes.dax.waitUntilServing(processes.dax.clusters)
+        if let arrival {
+            try await startup.complete(arrival)
+        } else {
+            await self.faults.settings.sendAll(toNodes: Set(processes.nodes.indices))
+        }
+        startup.settle()
+        await processes.routes.begin()
+        if arrival?.isReset != true { await Announcement(faults: self.faults).announce() }
+        await self.changes.resume()
+        cluster.run.phase = .ready
+        // `atoll up --detach` waits for this write.
+        try processes.writeState()
+        Arrival.forget(in: cluster.directory)
+        self.timeline.camera.add(
+            .note,
+            Figures.count(cluster.regionNames.count, "region") + " ready"
+        )
+        self.timeline.camera.run { cluster.isStopping }
+        services.run { cluster.isStopping }
+        self.telemetry.start()
+        cluster.loop.timer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
+            if !cluster.isStopping { processes.reconcile() }
+        }
+    }
+
+    /// Opens the control port; of two simultaneous starts, one fails here before it touches data.
+    private func listen(_ startup: Startup) throws(ClusterError) {
+        let (loop, port) = (self.cluster.loop, self.cluster.ports.control)
+        loop.acceptsOwnUserOnly = self.cluster.store.locks.isClosedInside && SocketOwner.isTold
+        let router = self.makeRouter()
+        do throws(LoopError) {
+            self.server = try HTTPServer(loop, port: port) { await self.answer($0, router) }
+        } catch {
+            throw ClusterError(error.description, hint: startup.portHint([port]))
+        }
+        self.cluster.run.holdsControlPort = true
+    }
+
+    /// Stops every process, and returns when all have exited.
+    private func stop(phase: ClusterState.Phase) async {
+        await self.processes.dax.stop()
+        if self.cluster.phase == .ready { await self.services.backups.stop() }
+        await self.processes.stopNodesAndGateway()
+        self.timeline.camera.add(.end, "the cluster was stopped")
+        self.server?.close()
+        self.cluster.run.phase = phase
+        self.processes.saveState()
+    }
+}

@@ -1,0 +1,240 @@
+public import ClusterFiles
+import ClusterProcesses
+public import CommandKit
+import EventLoop
+import Glibc
+import Primitives
+import Topology
+import Tracing
+
+/// `atoll up`: in the foreground, or in a process of its own that outlives this one.
+public struct UpCommand {
+    let command: ParsedCommand
+    let console: Console
+
+    public init(command: ParsedCommand, console: Console) {
+        self.command = command
+        self.console = console
+    }
+
+    public func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
+        let file = try self.file()
+        try self.checkCanRun(file)
+        let time = try self.timeScale()
+        let topology = try self.routed(self.delayed(file)).scaled(by: time)
+            .immediate(if: self.command.has("--immediate"))
+        let (offset, traces) = (try self.portOffset(), try self.traces())
+        _ = try ClusterPorts.checked(topology, offset: offset)
+        let name = self.command.value("--cluster") ?? topology.name
+        try ClusterDirectory.check(clusterName: name)
+        let directory = ClusterDirectory(cluster: name)
+        let start = StartCommand(self.command)
+        let beside = { start.beside(name, topology, offset: offset) }
+        let lock = try DirectoryLock.take(directory, beside: beside)
+        defer { lock.release() }
+        try self.checkNothingRuns(in: directory, start, beside: beside)
+        self.warnOfLosses(in: directory, topology, start)
+        do throws(FileError) {
+            try Replacement(in: directory).finish()
+        } catch {
+            throw ClusterError(error)
+        }
+        // Before --fresh deletes anything.
+        let recording = Recording(for: self.command)
+        try recording?.checkIsFree()
+        if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
+        let admission = try Admission(
+            topology,
+            cluster: name,
+            in: directory,
+            isFresh: self.command.has("--fresh"),
+            renewed: self.command.values("--fresh-region"),
+            reader
+        )
+        if recording != nil,
+            let region = admission.charter.regions.first(where: { $0.standing == .leaving })
+        {
+            throw ClusterError(
+                "\(region.name) cannot leave while a history is recorded: a history has a fixed "
+                    + "set of regions",
+                hint: "Start once without recording: "
+                    + start.line(without: ["--record", "--history"])
+            )
+        }
+        var options = SupervisorOptions(
+            cluster: name,
+            admission: admission,
+            lock: lock,
+            start: start,
+            portOffset: offset
+        )
+        (options.recording, options.time, options.traces) = (recording, time, traces)
+        options.address = try self.address()
+        options.diesWithParent = self.command.has("--die-with-parent")
+        options.replication = self.command.has("--replication") ? topology.replication : nil
+        options.routing = self.command.value("--global-endpoint")
+        options.isImmediate = self.command.has("--immediate")
+        options.localWords = self.localWords
+        let ports = try ClusterPorts.checked(
+            topology.numbered(by: admission.charter),
+            offset: offset
+        )
+        if self.command.has("--detach") { return try Detachment.run(options, self.console) }
+        return try self.supervise(topology, ports, options)
+    }
+
+    private var localWords: [String] {
+        guard let origins = self.command.value("--local") else { return [] }
+        return ["--local", origins] + ["--separate-databases"].filter(self.command.has)
+    }
+
+    private func file() throws(ClusterError) -> Topology {
+        do throws(TopologyError) {
+            return try Topology.load(
+                nameOrPath: self.command.positional(0) ?? StartCommand.defaultTopology
+            )
+        } catch {
+            throw ClusterError(
+                "this topology cannot be started"
+                    + error.faults.map { "\n  \($0.description)" }.joined(),
+                hint: "Check a file: atoll topology check FILE; named topologies are in "
+                    + TopologyFiles.standard.folders.joined(separator: " and ") + "/."
+            )
+        }
+    }
+
+    /// Refuses what would fail later, and for no reason that anybody could see.
+    private func checkCanRun(_ topology: Topology) throws(ClusterError) {
+        try AttachedLimits.check(self.command, topology)
+        guard Files.size(topology.path) > 0 else {
+            throw ClusterError(
+                "\(topology.path) is not a regular file, and the topology must be read more than "
+                    + "once",
+                hint: "Save the topology to a file and pass its path."
+            )
+        }
+        // A node's tables, and streams and questions for each other node.
+        let needed = UInt64(256 + 8 * topology.nodes.count)
+        let limit = raiseFileDescriptorLimit()
+        guard limit >= needed else {
+            throw ClusterError(
+                "the open file limit is \(limit), but each process of this cluster needs "
+                    + "\(needed) plus one for each client",
+                hint: "Raise the limit: ulimit -n 4096, in a shell that has not lowered it; for a "
+                    + "container: --ulimit nofile=4096"
+            )
+        }
+    }
+
+    private func checkNothingRuns(
+        in directory: ClusterDirectory,
+        _ start: StartCommand,
+        beside: () -> String
+    ) throws(ClusterError) {
+        guard let state = ClusterState.read(from: directory) else { return }
+        // After a snapshot was loaded it is this very process.
+        if state.isRunning, state.pid != getpid() { throw state.runsAlready(beside: beside()) }
+        if state.phase == .copied, !start.isFresh {
+            throw ClusterError(
+                "\(directory.path) was copied while its cluster ran, so its data may be "
+                    + "inconsistent",
+                hint: "Stop the cluster in \(state.directory) and copy again.\n  If nothing was "
+                    + "written during the copy, accept it: rm "
+                    + "\(StartCommand.quoted(directory.stateFile))"
+            )
+        }
+    }
+
+    /// Nobody else can tell that something is missing: the nodes' disks are whole in themselves.
+    private func warnOfLosses(
+        in directory: ClusterDirectory,
+        _ topology: Topology,
+        _ start: StartCommand
+    ) {
+        guard topology.durability == .process, !start.isFresh, !topology.hasHosts,
+            ClusterState.read(from: directory)?.wasCutOff == true
+        else { return }
+        self.console.error(
+            "this cluster was not stopped before the machine went down: writes from the last few "
+                + "seconds may be lost",
+            hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
+        )
+    }
+
+    private func supervise(
+        _ topology: Topology,
+        _ ports: ClusterPorts,
+        _ options: SupervisorOptions
+    ) throws(ClusterError) -> Int32 {
+        let style = self.console.style
+        defer { if self.command.has("--local") { TemporaryRoot.remove(ClusterDirectory.root) } }
+        return try MainLoop.run { loop in
+            await Supervisor(ClusterContext(topology, ports, options, style: style, on: loop)).run()
+        }
+    }
+
+    private func delayed(_ topology: Topology) throws(ClusterError) -> Topology {
+        guard let text = self.command.value("--replication") else { return topology }
+        do throws(QuantityError) {
+            return topology.replicating(after: try ReplicationDelay(text: text))
+        } catch {
+            throw ClusterError(
+                "--replication \(text) is not a valid delay",
+                hint: "Use aws, none, a delay (400ms) or a delay with jitter (400ms+300ms), at "
+                    + "most 60s."
+            )
+        }
+    }
+
+    private func routed(_ topology: Topology) throws(ClusterError) -> Topology {
+        guard let text = self.command.value("--global-endpoint") else { return topology }
+        do throws(TopologyError) {
+            return try topology.routing(by: text)
+        } catch {
+            throw ClusterError(
+                error.faults.map(\.message).joined(separator: "\n  "),
+                hint: "For example: --global-endpoint '{policy: latency, interval: 1s, ttl: 5s}'"
+            )
+        }
+    }
+
+    private func traces() throws(ClusterError) -> TraceSettings? {
+        do throws(UsageError) {
+            return try self.command.traces()
+        } catch {
+            throw ClusterError(error.message, hint: error.hint)
+        }
+    }
+
+    private func timeScale() throws(ClusterError) -> TimeScale? {
+        do throws(UsageError) {
+            return try self.command.timeScale()
+        } catch {
+            throw ClusterError(error.message, hint: error.hint)
+        }
+    }
+
+    private func portOffset() throws(ClusterError) -> Int {
+        guard let text = self.command.value("--port-offset") else { return 0 }
+        guard let offset = Int(text), (-65_535...65_535).contains(offset) else {
+            throw ClusterError(
+                "--port-offset \(text) is not a number from -65535 to 65535",
+                hint: "For example: --port-offset 1000"
+            )
+        }
+        return offset
+    }
+
+    /// Where others are let in.
+    private func address() throws(ClusterError) -> ListenAddress {
+        guard let text = self.command.value("--listen") else { return .loopback }
+        guard let address = ListenAddress(text) else {
+            throw ClusterError(
+                "--listen \(text) is not an IPv4 address",
+                hint: "Use an address of this machine, or 0.0.0.0 for all of them."
+            )
+        }
+        return address
+    }
+
+}

@@ -1,0 +1,314 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import ControlServer
+import Dashboard
+import EventLoop
+import FaultModel
+import Faults
+import Glibc
+import HTTPClient
+import JSON
+import Primitives
+import Telemetry
+import Topology
+
+/// The supervisor's part of `atoll cluster upgrade`: says which steps there are, and takes one.
+///
+/// The command asks for one step after the other, and each looks at the cluster anew. So nothing is
+/// left half done when the command is interrupted, and going on is the same as beginning.
+@MainLoop struct Upgrade {
+    let faults: FaultController
+    let desk: ChangeDesk
+    private var telemetry: Telemetry { self.faults.telemetry }
+    private var processes: Processes { self.faults.processes }
+    private var cluster: ClusterContext { self.faults.cluster }
+
+    /// Elections, and what else passes by itself, are over within this time.
+    private static let settling: Nanoseconds = .seconds(10)
+    /// For so long a restarted node may go without one more copy becoming whole.
+    private static let catchingUp: Nanoseconds = .seconds(60)
+    private static let handingOver: Nanoseconds = .seconds(10)
+    /// For what others had passed on to a node before they heard that it leads no more.
+    private static let lingerMilliseconds: UInt64 = 100
+    /// For so long gateway and nodes keep to an order that nobody takes back.
+    private static let orderMilliseconds: UInt64 = 300_000
+
+    /// Answers `POST /v1/upgrade`: `{"build", "only"}` asks for the steps, `{"build", "nodes"}`
+    /// has one taken, and with `"more": true` says that another follows.
+    func answer(_ body: JSONValue, for request: ControlRequest) async -> ControlAnswer {
+        await self.cluster.changeTurn.enter()
+        defer { self.cluster.changeTurn.leave() }
+        let build = body["build"]?.string ?? ""
+        var answer: ControlAnswer
+        do throws(FaultError) {
+            guard request.isWanted() else { throw FaultError("the client disconnected") }
+            let program = try await self.program(build)
+            answer = ControlAnswer(
+                200,
+                body["nodes"] == nil
+                    ? try await self.plan(program, body)
+                    : try await self.step(program, try self.nodes(named: body.texts("nodes")))
+            )
+        } catch {
+            let hints = [error.hint, self.wayBack(from: build) ?? ""].filter { !$0.isEmpty }
+            answer = .error(409, error.message, hint: hints.joined(separator: "\n  "))
+        }
+        let sight = await self.look()
+        answer.body["programs"] = self.processes.programs.json(
+            sight.nodes.map { ($0.name, $0.report) }
+        )
+        let goesOn = body["more"] == true || !answer.body.list("steps").isEmpty
+        self.desk.hold(answer.status == 200 && goesOn)
+        return answer
+    }
+
+    // MARK: Before anything is done
+
+    private func program(_ build: String) async throws(FaultError) -> Program {
+        guard self.cluster.phase == .ready, !self.cluster.isStopping else {
+            throw FaultError("the cluster is starting or stopping", hint: "See: atoll status")
+        }
+        guard self.faults.scheduler.faults.isEmpty else {
+            let names = self.faults.scheduler.faults.map(\.name).joined(separator: ", ")
+            throw FaultError("faults are active: \(names)", hint: "Heal them: atoll heal --all")
+        }
+        if let change = self.desk.underWay {
+            throw FaultError(
+                "a change is in progress: \(change)",
+                hint: "Wait for it to finish: atoll cluster wait"
+            )
+        }
+        let shelf = self.processes.programs.shelf
+        guard shelf.has(build) else {
+            throw FaultError(
+                "this cluster has no such build",
+                hint: "atoll cluster upgrade --binary FILE"
+            )
+        }
+        do throws(ClusterError) {
+            try shelf.addOwn()
+            return try await Program.ask(shelf.file(of: build), on: self.cluster.loop)
+        } catch {
+            throw FaultError("build \(build) cannot be used: \(error.message)", hint: error.hint)
+        }
+    }
+
+    private func nodes(named names: [String]) throws(FaultError) -> [NodeProcess] {
+        let nodes = self.processes.members.filter { names.contains($0.name) }
+        guard nodes.count == names.count, nodes.count == 1 || nodes.allSatisfy(self.isAiling) else {
+            throw FaultError("the nodes have changed since the upgrade began")
+        }
+        return nodes
+    }
+
+    /// An upgrade may be what is wrong with it, so that another binary need not wait for a whole
+    /// cluster.
+    private func isAiling(_ node: NodeProcess) -> Bool {
+        let programs = self.processes.programs
+        return programs.isInDoubt(node.name)
+            || node.pid == nil && programs.former(of: node.name) != nil
+    }
+
+    private func plan(_ program: Program, _ body: JSONValue) async throws(FaultError) -> JSONValue {
+        var wanted = self.processes.members
+        if body["only"] != nil {
+            let indices = try FaultTargets(self.cluster.topology).nodes(body["only"]?.string ?? "")
+            wanted = wanted.filter { indices.contains($0.index) }
+        }
+        let sight = await self.look()
+        try self.check(program, beside: sight)
+        let due = wanted.filter { node in
+            let told = sight.nodes.first { $0.name == node.name }?.program?["build"]?.string
+            return self.processes.programs.program(of: node.name) != program
+                || told ?? program.build != program.build
+        }
+        if !due.contains(where: self.isAiling) { _ = try await self.whole(within: Self.settling) }
+        let ailing = due.filter(self.isAiling)
+        let steps =
+            (ailing.isEmpty ? [] : [ailing]) + due.filter { !self.isAiling($0) }.map { [$0] }
+        self.processes.programs.tidy(keeping: program)
+        return ["steps": .array(steps.map { .array($0.map { .string($0.name) }) })]
+    }
+
+    private func check(_ program: Program, beside sight: ClusterSight) throws(FaultError) {
+        if let feature = program.missingFeature(for: self.cluster.topology) {
+            throw FaultError(
+                "build \(program.build) does not support \(feature.name), which this cluster uses",
+                hint: feature.hint
+            )
+        }
+        guard let objection = sight.objection(to: program) else { return }
+        let held = sight.nodes.compactMap { Program($0.program)?.formats.written }.max()
+        let isLater = program.formats.written > held ?? Formats.own.written
+        throw FaultError(
+            "build \(program.build) cannot join this cluster: \(objection)",
+            hint: isLater
+                ? "Upgrade first to an intermediate version that reads that format but does not "
+                    + "write it, or stop the cluster and start it with the new binary."
+                : "Data cannot be downgraded. Run that binary in a separate cluster: atoll up "
+                    + "--cluster NAME"
+        )
+    }
+
+    // MARK: Looking
+
+    private func look() async -> ClusterSight {
+        await self.processes.refreshReadiness()
+        let processes = self.processes.nodes
+        let copies = await self.telemetry.copies.look()
+        let reports = await self.processes.askAll("/_atoll/status", timeoutMilliseconds: 5_000)
+        let nodes = zip(processes, reports).filter { !$0.0.isGone }.map { process, report in
+            var node = ClusterSight.Node(
+                process.name,
+                report: report,
+                filling: copies.filling(of: process.name)
+            )
+            if process.pid == nil { node.end = self.processes.ending(of: process) }
+            return node
+        }
+        return ClusterSight(nodes, unled: copies.regions.map { ($0, copies.unled(in: $0).count) })
+    }
+
+    /// Waits until nothing is in doubt, for as long as copies become whole now and then.
+    ///
+    /// What no waiting mends ends it at once: a dead node, or a stream that was refused since an
+    /// `earlier` look.
+    private func whole(
+        within patience: Nanoseconds,
+        since earlier: ClusterSight? = nil
+    ) async throws(FaultError) -> ClusterSight {
+        var best = (copies: 0, at: self.cluster.loop.now)
+        while true {
+            let sight = await self.look()
+            let refusals = earlier.map(sight.refusals) ?? []
+            let doubts = refusals.isEmpty ? sight.doubts : refusals
+            guard !doubts.isEmpty else {
+                self.processes.programs.prove(sight.nodes.map(\.name))
+                return sight
+            }
+            let now = self.cluster.loop.now
+            if sight.wholeCopies > best.copies { best = (sight.wholeCopies, now) }
+            let isFinal = !refusals.isEmpty || sight.nodes.contains { $0.end != nil }
+            guard !isFinal, now - best.at < patience, !self.cluster.isStopping else {
+                throw FaultError(
+                    "the cluster is not healthy:\n  " + doubts.prefix(10).joined(separator: "\n  "),
+                    hint: "\"atoll status\" shows more; \"atoll heal --all\" restarts stopped "
+                        + "nodes."
+                )
+            }
+            await self.cluster.loop.sleep(milliseconds: 50)
+        }
+    }
+
+    // MARK: One step
+
+    private func step(_ program: Program, _ nodes: [NodeProcess]) async throws(FaultError)
+        -> JSONValue
+    {
+        let isRepair = nodes.allSatisfy(self.isAiling)
+        let before = isRepair ? await self.look() : try await self.whole(within: Self.settling)
+        try self.check(program, beside: before)
+        let names = nodes.map(\.name).joined(separator: ", ")
+        var result: JSONValue = ["nodes": .array(nodes.map { .string($0.name) })]
+        let drains = nodes.map { GatewayDrain(node: $0.name, processes: self.processes) }
+        if nodes.count == 1, before.doubts.isEmpty {
+            let isSpare = await self.telemetry.copies.losses(without: [nodes[0].index]).isEmpty
+            let isDrained = await drains[0].begin(forMilliseconds: Self.orderMilliseconds)
+            let leaders = await self.relieve(nodes[0])
+            result["handedOver"] = .integer(max(0, leaders.before - leaders.after))
+            result["unnoticed"] = .bool(isSpare && isDrained && leaders.after == 0)
+        } else if nodes.contains(where: \.answers) {
+            result["unnoticed"] = false
+        }
+        self.cluster.note("restarting \(names) with build \(program.build)", .node)
+        await self.processes.remark("note", "\(names): restarted with build \(program.build)")
+        let start = self.cluster.loop.now
+        do throws(FaultError) {
+            try await self.restart(nodes, with: program)
+            result["readyMs"] = .integer((self.cluster.loop.now - start) / 1_000_000)
+            // Of a repair, what the former binary provoked is no news.
+            let after = try await self.whole(
+                within: Self.catchingUp,
+                since: isRepair ? nil : before
+            )
+            try self.check(nodes, run: program, after)
+        } catch {
+            for drain in drains { await drain.end() }
+            self.cluster.note("the upgrade stopped at \(names): \(error.message)", .node)
+            throw error
+        }
+        result["caughtUpMs"] = .integer((self.cluster.loop.now - start) / 1_000_000)
+        for drain in drains { await drain.endWhenHealthy() }
+        return result
+    }
+
+    private func check(_ nodes: [NodeProcess], run program: Program, _ sight: ClusterSight)
+        throws(FaultError)
+    {
+        for node in sight.nodes where nodes.contains(where: { $0.name == node.name }) {
+            let build = node.program?["build"]?.string ?? "?"
+            guard build != program.build else { continue }
+            throw FaultError("\(node.name) reports build \(build)")
+        }
+    }
+
+    /// The command that takes nodes away from a build again; nil while none was given it.
+    private func wayBack(from build: String) -> String? {
+        let programs = self.processes.programs
+        let formers = self.processes.members.filter { programs.program(of: $0.name).build == build }
+            .compactMap { programs.former(of: $0.name) }
+        guard let former = formers.first(where: { $0.build != build }) else { return nil }
+        return "To roll back: atoll cluster upgrade --binary "
+            + StartCommand.quoted(programs.path(of: former))
+            + ClusterDirectory.choice(of: self.cluster.options.cluster)
+    }
+
+    /// Has a node hand over what it leads; how many groups that were, and how many are left.
+    private func relieve(_ node: NodeProcess) async -> (before: Int, after: Int) {
+        let deadline = self.cluster.loop.now + Self.handingOver
+        var counts: (before: Int, after: Int)?
+        repeat {
+            if let count = await self.order(reliefOf: node, Self.orderMilliseconds) {
+                counts = (counts?.before ?? count, count)
+                if count == 0 { break }
+            }
+            await self.cluster.loop.sleep(milliseconds: 20)
+        } while self.cluster.loop.now < deadline
+        await self.cluster.loop.sleep(milliseconds: Self.lingerMilliseconds)
+        return counts ?? (1, 1)
+    }
+
+    /// Tells the nodes of a region, the one last; how many groups it leads, if it says.
+    @discardableResult
+    private func order(reliefOf node: NodeProcess, _ milliseconds: UInt64) async -> Int? {
+        let body: JSONValue = ["node": .string(node.name), "ms": .integer(milliseconds)]
+        func request(_ node: NodeProcess) -> HTTPClient.Request {
+            HTTPClient.Request("POST", "/_atoll/relief", port: node.port, body: body)
+        }
+        let others = self.processes.members.filter {
+            $0.region == node.region && $0 !== node && $0.answers
+        }
+        _ = await self.cluster.http.gather(others.map(request))
+        return (try? await self.cluster.http.send(request(node)).get())?.json?["leading"]?.int
+    }
+
+    private func restart(_ nodes: [NodeProcess], with program: Program) async throws(FaultError) {
+        await self.telemetry.usage.collect()
+        for node in nodes where node.pid != nil {
+            node.condition = .stopping
+            node.signal(SIGTERM)
+        }
+        let grace = self.cluster.options.graceMilliseconds * 1_000_000
+        let insist = self.cluster.loop.timer(afterNanoseconds: grace) {
+            for node in nodes { node.signal(SIGKILL) }
+        }
+        for node in nodes { await node.exited() }
+        insist.cancel()
+        for node in nodes {
+            await self.order(reliefOf: node, 0)
+            self.processes.programs.choose(program, for: node.name)
+        }
+        try await self.faults.starter.startAgain(nodes.map(\.index))
+    }
+}

@@ -1,0 +1,87 @@
+public import CommandKit
+public import JSON
+
+/// What one region has committed and another has not applied.
+public struct Backlog: Equatable, Sendable {
+    public var changes: Measured
+    public var bytes: Measured
+    /// Microseconds since the commit of the oldest.
+    public var age: Measured
+    /// When the source was last heard of, where it does not answer; nil where it does, and where it
+    /// never did.
+    public var heardAt: UInt64?
+
+    public init(changes: Measured, bytes: Measured, age: Measured, heardAt: UInt64? = nil) {
+        self.changes = changes
+        self.bytes = bytes
+        self.age = age
+        self.heardAt = heardAt
+    }
+
+    public static let none = Backlog(changes: .exact(0), bytes: .exact(0), age: .exact(0))
+
+    public static func unknown(heardAt: UInt64?) -> Backlog {
+        Backlog(changes: .unknown, bytes: .unknown, age: .unknown, heardAt: heardAt)
+    }
+
+    /// Nothing was missing when the source was heard of last.
+    static func unheard(since time: UInt64?) -> Backlog {
+        Backlog(changes: .atLeast(0), bytes: .unknown, age: .unknown, heardAt: time)
+    }
+
+    /// Of two partitions: changes add up, the greater age and the longer silence count.
+    public static func + (one: Self, other: Self) -> Self {
+        Backlog(
+            changes: one.changes + other.changes,
+            bytes: one.bytes + other.bytes,
+            age: .greater(one.age, other.age),
+            heardAt: [one.heardAt, other.heardAt].compactMap { $0 }.min()
+        )
+    }
+
+    /// Of several partitions; what is unknown of all of them is unknown.
+    public static func sum(_ parts: [Backlog]) -> Backlog {
+        parts.dropFirst().reduce(parts.first ?? .none, +)
+    }
+
+    /// How long ago the source was heard of, in milliseconds: 0 where it answers, null where it
+    /// never did.
+    public func heard(now: UInt64) -> JSONValue {
+        if self.changes.most != nil { return 0 }
+        return self.heardAt.map { .integer((now - min(now, $0)) / 1_000_000) } ?? .null
+    }
+
+    public func members(now: UInt64) -> [JSONValue.Member] {
+        self.changes.members("backlogChanges") + self.bytes.members("backlogBytes")
+            + self.age.members("watermarkAgeUs") + [.init("sourceHeardMs", self.heard(now: now))]
+    }
+}
+
+/// What a region has and no other region: changes whose partitions have no leader who could send
+/// them, and tables of its own while nobody there answers.
+public struct StrandedChanges: Equatable, Sendable {
+    public var region: String
+    /// Whether any node of the region answers.
+    public var isPresent: Bool
+    public var hasGlobalTables: Bool
+    /// Of global tables.
+    public var backlog: Backlog
+    /// Sorted by name; as far as the region was heard of.
+    public var ownTables: [String]
+
+    /// So many tables are named.
+    private static let namedMax = 100
+
+    public func json(now: UInt64) -> JSONValue {
+        .object(
+            [
+                .init("region", .string(self.region)), .init("answers", .bool(self.isPresent)),
+                .init("hasGlobalTables", .bool(self.hasGlobalTables)),
+                .init(
+                    "ownTables",
+                    .array(self.ownTables.prefix(Self.namedMax).map { .string($0) })
+                ), .init("ownTableCount", .integer(self.ownTables.count)),
+            ] + self.backlog.members(now: now)
+        )
+    }
+}

@@ -1,0 +1,107 @@
+import CommandKit
+public import JSON
+
+/// A partition, or a region's catalog, that would not outlive the loss of some disks.
+public struct EndangeredGroup: Equatable, Sendable {
+    public var region: String
+    /// Zero for the catalog.
+    public var id: Int
+    public var name: String
+    /// As its leader counts them; nil when there is none to ask.
+    public var items: UInt64?
+    /// Whole copies that would be left; nil when nobody can say.
+    public var left: Int?
+    public var needed: Int?
+    public var reason: String
+
+    fileprivate static let isAlone = "no other replicas"
+
+    public init(_ json: JSONValue, region: String) {
+        self.region = region
+        self.id = json["id"]?.int ?? 0
+        self.name = json["name"]?.string ?? "?"
+        self.items = json["items"]?.uint64
+        self.left = json["left"]?.int
+        self.needed = json["needed"]?.int
+        var reasons = json.list("lacking").map { copy in
+            let node = copy["node"]?.string ?? "?"
+            return switch copy["condition"]?.string {
+            case "refilling": "\(node) is still rebuilding"
+            case "behind": "\(node) is still catching up"
+            default: "\(node) does not respond"
+            }
+        }
+        if json["changing"]?.bool == true { reasons.append("its membership is changing") }
+        self.reason = reasons.isEmpty ? Self.isAlone : reasons.joined(separator: ", ")
+    }
+
+    /// A group without a leader: nobody can say which of its copies are whole.
+    init(_ group: LeaderlessGroup) {
+        self.region = group.region
+        self.id = group.id
+        self.name = group.name
+        if group.isLost {
+            self.reason = "already lost; these may be its last replicas"
+        } else {
+            self.reason = group.isFollowed ? "its leader does not respond" : "it has no leader"
+        }
+    }
+
+    init(unheard region: String) {
+        self.region = region
+        self.id = 0
+        self.name = "all"
+        self.reason = "no node in the region responds"
+    }
+}
+
+/// All that would be lost with some disks.
+public struct DiskLosses: Equatable, Sendable {
+    /// The first of them.
+    public private(set) var groups: [EndangeredGroup] = []
+    public private(set) var count = 0
+
+    private static let groupsMax = 100
+    private static let listedMax = 8
+
+    public var isEmpty: Bool { self.count == 0 }
+
+    /// Whether fewer would be lost later, when copies are refilled or nodes answer again.
+    public var mayPass: Bool { self.groups.contains { $0.reason != EndangeredGroup.isAlone } }
+
+    public mutating func add(_ group: EndangeredGroup) { self.add([group], count: 1) }
+
+    public mutating func add(_ groups: [EndangeredGroup], count: Int) {
+        self.groups += groups.prefix(Self.groupsMax - self.groups.count)
+        self.groups.sort { ($0.region, $0.id) < ($1.region, $1.id) }
+        self.count += count
+    }
+
+    /// `5 partitions`.
+    public var countText: String { self.count == 1 ? "a partition" : "\(self.count) partitions" }
+
+    /// `us-east-1 music 2, us-east-1 music 4 and 7 more`.
+    public func names(max limit: Int) -> String {
+        let names = self.groups.prefix(limit).map { "\($0.region) \($0.name)" }
+        let more = self.count - names.count
+        return names.joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
+    }
+
+    /// For people, the longest part left out.
+    public var table: String {
+        var table = ReportTable(
+            indent: 2,
+            headings: ["region", "partition", "items", "in-sync replicas left", "needed", "why"]
+        )
+        for group in self.groups.prefix(Self.listedMax) {
+            table.row([
+                .plain(group.region), .plain(group.name),
+                .number(group.items.map { "\($0)" } ?? "?"),
+                .number(group.left.map { "\($0)" } ?? "?"),
+                .number(group.needed.map { "\($0)" } ?? "?"), .plain(group.reason),
+            ])
+        }
+        let more = self.count - min(self.groups.count, Self.listedMax)
+        return table.rendered(.plain) + (more > 0 ? "  and \(more) more\n" : "")
+    }
+}

@@ -1,0 +1,197 @@
+import ClusterProcesses
+import ClusterReports
+public import CommandKit
+public import ControlServer
+import EventLoop
+public import JSON
+import Pricing
+import Primitives
+
+/// Keeps of each round of usage what a bill is made of, and tells it: `GET /v1/traffic`.
+@MainLoop public final class TrafficWatch {
+    private let usage: UsageDesk
+    private let caches: CacheWatch
+    private let loop: EventLoop
+    private let startedAt: UInt64
+    private var log = TrafficLog()
+    /// How what has had traffic was billed then; tests delete their tables.
+    private var known: [Resource.Name: Resource] = [:]
+    /// By region, since when each table and index is listed.
+    private var listed: [String: [Resource.Name: Double]] = [:]
+    /// From when until when what has had traffic was there.
+    private var lives: [Resource.Name: (from: Double, to: Double)] = [:]
+    /// The latest time in seconds at which each node took counts with it.
+    private var losses: [String: Double] = [:]
+    private var roundAt = 0.0
+    private let currentScale: () -> CapacityScale
+    /// What a request stands for, and since when: earlier traffic stood for something else.
+    private var scale: (value: CapacityScale, since: Double)
+
+    init(
+        on loop: EventLoop,
+        _ usage: UsageDesk,
+        _ caches: CacheWatch,
+        scale: @escaping () -> CapacityScale
+    ) {
+        self.caches = caches
+        self.currentScale = scale
+        self.scale = (scale(), 0)
+        self.usage = usage
+        self.loop = loop
+        self.startedAt = loop.now
+    }
+
+    func begin() { self.usage.observe { [weak self] in self?.take($0) } }
+
+    private var now: Double { Double(self.loop.now - self.startedAt) / 1e9 }
+
+    private func take(_ round: UsageRound) {
+        let (from, to) = (self.roundAt, self.now)
+        self.roundAt = to
+        if self.scale.value != self.currentScale() { self.scale = (self.currentScale(), to) }
+        let (savings, ended) = self.caches.takeSavings()
+        for node in round.lost + ended { self.losses[node] = to }
+        var traffics = round.counts.mapValues { counts in
+            let used = counts.consumption
+            return Traffic(
+                Throughput(reads: Double(used.reads), writes: Double(used.writes)) * 0.5,
+                streamReads: Double(counts.getRecordsCalls)
+            )
+        }
+        for saving in savings {
+            let subject = UsageSubject(region: saving.region, table: saving.table)
+            traffics[subject, default: Traffic.none].cachedReads = Double(saving.halfUnits) * 0.5
+        }
+        for (subject, traffic) in traffics {
+            let name = Resource.Name(subject)
+            guard self.log.add(traffic, of: name, from: from, to: to) else { continue }
+            if let resource = self.usage.resource(subject) { self.known[name] = Resource(resource) }
+            let beginning = self.lives[name]?.from ?? self.listed[name.region]?[name] ?? from
+            self.lives[name] = (beginning, to)
+        }
+        for region in round.changed { self.followListing(of: region, from: from, to: to) }
+    }
+
+    private func followListing(of region: String, from: Double, to: Double) {
+        var gone = self.listed[region] ?? [:]
+        var present: [Resource.Name: Double] = [:]
+        for resource in self.usage.resources(in: region) ?? [] {
+            let name = Resource.Name(resource.subject)
+            present[name] = gone.removeValue(forKey: name) ?? from
+        }
+        self.listed[region] = present
+        for name in gone.keys { self.lives[name]?.to = to }
+    }
+
+    /// - Parameters:
+    ///   - request: `lastMs` says for how long back; with `idle` the time before the first and
+    ///     after the last request counts too.
+    ///   - regions: those of the cluster.
+    ///   - partitions: as `GET /v1/partitions` lists them.
+    /// - Returns: an `Observation`.
+    func observation(
+        _ request: ControlRequest,
+        regions: [String],
+        partitions: () async -> JSONValue
+    ) async -> JSONValue {
+        let last = request.value("lastMs").flatMap { UInt64($0) }.map { Double($0) / 1e3 }
+        let wanted = max(0, self.now - (last ?? .infinity))
+        let caches = await self.caches.count()
+        await self.usage.collect(withKeys: false)
+        let since = max(wanted, self.scale.since)
+        // A moment without requests says nothing of a month.
+        let countsIdle = request.value("idle") != nil && self.roundAt - since >= 1
+        let busy = self.log.busyTime(since: since) ?? since..<since
+        let time = countsIdle ? since..<self.roundAt : busy
+        let sizes = Self.sizes(await partitions())
+        let resources = self.resources(in: regions, within: time, sizes: sizes)
+        var observation = self.log.observation(of: resources, within: time)
+        observation.uses.removeAll { $0.resource.isDeleted && $0.traffic == .none }
+        observation.standsFor = 2 * self.scale.value.unitsPerHalfUnit
+        observation.gaps = self.gaps(since: time.lowerBound, regions)
+        observation.caches = caches.map { .init(region: $0.region, nodes: $0.nodes.count) }
+        observation.gaps += caches.flatMap(\.nodes).filter { $0.pid != nil && $0.status == nil }
+            .map { "\($0.name) did not report its latest cache hits" }
+        if since > wanted { observation.gaps.append("usage before 'capacity' was changed") }
+        return observation.json
+    }
+
+    private func resources(
+        in regions: [String],
+        within time: Range<Double>,
+        sizes: [Resource.Name: Resource.Size]
+    ) -> [Resource] {
+        var found: [Resource.Name: Resource] = [:]
+        for name in self.log.names {
+            var resource = self.known[name] ?? Resource(name)
+            resource.isDeleted = true
+            if let life = self.lives[name], !time.isEmpty {
+                let overlap = min(life.to, time.upperBound) - max(life.from, time.lowerBound)
+                resource.presence = max(0, overlap) / (time.upperBound - time.lowerBound)
+            }
+            resource.size = Resource.Size(bytes: 0, items: 0)
+            found[name] = resource
+        }
+        for present in regions.flatMap({ self.usage.resources(in: $0) ?? [] }) {
+            var resource = Resource(present)
+            resource.size = sizes[resource.name]
+            found[resource.name] = resource
+        }
+        return Array(found.values)
+    }
+
+    /// Of those whose partitions all have leaders that tell.
+    private static func sizes(_ partitions: JSONValue) -> [Resource.Name: Resource.Size] {
+        var sizes: [Resource.Name: Resource.Size] = [:]
+        for table in partitions.list("tables") {
+            let parts = table.list("partitions")
+            let bytes = parts.compactMap { $0["bytes"]?.uint64 }
+            guard let subject = UsageSubject(table, in: table["region"]?.string ?? ""),
+                bytes.count == parts.count
+            else { continue }
+            sizes[Resource.Name(subject)] = Resource.Size(
+                bytes: bytes.reduce(0) { $0 + Double($1) },
+                items: parts.reduce(0) { $0 + Double($1.count("items")) }
+            )
+        }
+        return sizes
+    }
+
+    private func gaps(since: Double, _ regions: [String]) -> [String] {
+        let lost = self.losses.filter { $0.value > since }.keys.sorted()
+        let lists = [
+            (lost, "exited and lost up to a second of usage counts"),
+            (self.usage.silent, "did not report the latest usage"),
+            (regions.filter { self.usage.resources(in: $0) == nil }, "never reported a table list"),
+        ]
+        return lists.filter { !$0.0.isEmpty }.map { "\(NameList.text($0.0, max: 4)) \($0.1)" }
+            + (self.log.isFull ? ["there were too many tables to track"] : [])
+    }
+}
+
+extension Resource.Name {
+    fileprivate init(_ subject: UsageSubject) {
+        self.init(table: subject.table, region: subject.region, index: subject.index)
+    }
+}
+
+extension Resource {
+    fileprivate init(_ resource: CapacityResource) {
+        self.init(Name(resource.subject))
+        let (reads, writes) = resource.provisioned
+        if !resource.isOnDemand {
+            self.provisioned = Throughput(reads: Double(reads), writes: Double(writes))
+        }
+        self.tableClass = StorageClass(rawValue: resource.tableClass) ?? .standard
+        self.isGlobal = resource.isGlobal
+    }
+}
+
+extension Telemetry {
+    public func traffic(_ request: ControlRequest) async -> JSONValue {
+        await self.trafficWatch.observation(
+            request,
+            regions: self.cluster.regionNames
+        ) { await self.partitions.list(table: nil, region: nil).body }
+    }
+}

@@ -1,0 +1,96 @@
+import ClusterReports
+import CommandKit
+public import JSON
+
+/// What an operator's split or merge comes to, by how the region stands.
+public enum ReshapeOrder: Equatable, Sendable {
+    /// For the leader of the catalog; a split has a place.
+    case propose(parents: [UInt64], at: String?)
+    /// The partition's leader has to find the middle of its bytes first.
+    case survey(partition: UInt64, node: String)
+    case refuse(status: Int, String, hint: String)
+
+    /// `wish` has `table` and perhaps `index`, and `partition` (its place) or `key` or `at`; the
+    /// census was asked where that key lies.
+    ///
+    /// With `id` that partition is halved, wherever it is now.
+    public init(_ wish: JSONValue, isMerge: Bool, _ census: PartitionCensus) {
+        let index = wish["index"] ?? .null
+        let name = wish["table"]?.string ?? ""
+        let list = "List the partitions: atoll partitions \(name) --region \(census.region)"
+        guard let table = census.tables.first(where: { $0["index"] == index }) else {
+            let text =
+                "\(name) has no global secondary index \(index.string ?? "") in "
+                + "\(census.region)"
+            self = .refuse(status: 404, text, hint: list)
+            return
+        }
+        let partitions = table.list("partitions")
+        if let id = wish["id"] {
+            guard let partition = partitions.first(where: { $0["id"] == id }) else {
+                self = .refuse(
+                    status: 409,
+                    "the partition has already been split or merged",
+                    hint: list
+                )
+                return
+            }
+            self.init(halving: partition, census)
+            return
+        }
+        let place = table["place"]?.string
+        if let key = (wish["at"] ?? wish["key"])?.string, place == nil {
+            let form = table["keyForm"]?.string ?? ""
+            self = .refuse(
+                status: 400,
+                "\(key) does not match the key schema",
+                hint: "Specify values for \(form)."
+            )
+            return
+        }
+        let position =
+            place.map { place in partitions.count { KeySpan(json: $0).from <= place } }
+            ?? wish["partition"]?.int ?? 0
+        guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
+            let has = "\(name) has \(Figures.count(partitions.count, "partition")) in this region"
+            let text =
+                position == partitions.count
+                ? "partition \(position) is the last one: there is no next partition to merge it "
+                    + "with"
+                : "there is no partition \(position): \(has)"
+            self = .refuse(status: 404, text, hint: list)
+            return
+        }
+        let ids = partitions[(position - 1)...].compactMap { $0["id"]?.uint64 }
+        if isMerge {
+            self = .propose(parents: Array(ids.prefix(2)), at: nil)
+        } else if wish["at"] != nil, let place {
+            self = .propose(parents: [ids[0]], at: place)
+        } else {
+            self.init(halving: partitions[position - 1], census)
+        }
+    }
+
+    /// In the middle of its bytes; where they have none, in that of its tokens.
+    private init(halving partition: JSONValue, _ census: PartitionCensus) {
+        let id = partition["id"]?.uint64 ?? 0
+        guard let lead = census.lead(of: partition["id"]) else {
+            self = .refuse(status: 503, "the partition has no leader", hint: "See atoll status.")
+            return
+        }
+        guard let obstacle = lead.json["obstacle"]?.string else {
+            self =
+                lead.json["middle"]?.string.map { .propose(parents: [id], at: $0) }
+                ?? .survey(partition: id, node: lead.node)
+            return
+        }
+        let span = KeySpan(json: partition)
+        let (first, last) = (KeySpan.token(of: span.from), KeySpan.token(of: span.to))
+        guard last - first >= 2 else {
+            let text = "cannot find a split point: \(obstacle)"
+            self = .refuse(status: 409, text, hint: "Specify a key: --at KEY")
+            return
+        }
+        self = .propose(parents: [id], at: KeySpan.place(of: last - (last - first) / 2))
+    }
+}

@@ -1,0 +1,51 @@
+public import JSON
+import Primitives
+
+/// Counts of lags in the nodes' log-linear buckets, merged over the nodes of a region.
+///
+/// Percentiles of a region can only come from merged counts: percentiles of nodes do not add up.
+public struct LagHistogram: Equatable, Sendable {
+    /// By bucket.
+    private var counts: [Int: UInt64] = [:]
+    public private(set) var total: UInt64 = 0
+
+    public init() {}
+
+    /// `[[bucket, count], …]`, sorted or not; pairs that are not two whole numbers are left out.
+    public init(json: JSONValue) {
+        for pair in json.array ?? [] {
+            guard let pair = pair.array, pair.count == 2, let bucket = pair[0].int, bucket >= 0,
+                let count = pair[1].uint64
+            else { continue }
+            self.add(count, at: bucket)
+        }
+    }
+
+    public mutating func add(_ count: UInt64, at bucket: Int) {
+        self.total += count
+        self.counts[bucket, default: 0] += count
+    }
+
+    public mutating func merge(_ other: LagHistogram) {
+        for (bucket, count) in other.counts { self.add(count, at: bucket) }
+    }
+
+    /// The middle of each bucket that is not empty, in nanoseconds, the least first.
+    public var filled: [(value: UInt64, count: UInt64)] {
+        self.counts.sorted { $0.key < $1.key }
+            .map { (LogLinearBuckets.middle(of: $0.key), $0.value) }
+    }
+
+    /// The least value, in nanoseconds, that so many thousandths of all do not exceed; nil when
+    /// empty.
+    public func quantile(perMille: UInt64) -> UInt64? {
+        guard self.total > 0 else { return nil }
+        let rank = max(1, (self.total * perMille + 999) / 1_000)
+        var seen: UInt64 = 0
+        for (value, count) in self.filled {
+            seen += count
+            if seen >= rank { return value }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,314 @@
+import ClusterProcesses
+import ClusterReports
+import CommandKit
+import EventLoop
+public import JSON
+public import Primitives
+import Throttling
+import Topology
+
+/// What `GET /metrics` tells Prometheus of a cluster.
+///
+/// Counters begin with the supervisor. Those of a table are there at zero as soon as it is, so that
+/// a rate shows its first requests too; what is unknown has no sample.
+public struct Scrape {
+    /// As `atoll status` gets it.
+    public let status: JSONValue
+    public let backlogs: [LagReport.Route: Backlog]
+    public let totals: UsageTotals
+    public let resources: [CapacityResource]
+    /// Nodes whose counts are missing.
+    public let silent: [String]
+    public let scale: CapacityScale?
+    public let caches: [CacheWatch.Sight]
+
+    private typealias Subjects = [(subject: UsageSubject, counts: UsageCounts)]
+
+    /// Of those that were removed nothing is told.
+    private var regions: [String] { self.status.list("regions").compactMap { $0["name"]?.string } }
+
+    public var text: String {
+        let regions = self.regions
+        let subjects = Set(self.resources.map(\.subject)).union(self.totals.counts.keys)
+            .filter { regions.contains($0.region) }.sorted()
+            .map { (subject: $0, counts: self.totals.counts[$0] ?? UsageCounts()) }
+        var page = Exposition()
+        self.writeNodes(&page)
+        self.writeHosts(&page)
+        self.writeCluster(&page)
+        self.writeCapacity(subjects, &page)
+        self.writeRequests(subjects, &page)
+        self.writeReplication(subjects, &page)
+        let reports = self.status.list("dax").map { CacheReport($0) }
+        CacheMetrics(reports: reports, sights: self.caches).write(&page)
+        return page.text
+    }
+
+    private func writeNodes(_ page: inout Exposition) {
+        let nodes = self.status.list("regions").flatMap { region in
+            region.list("nodes").map { node -> (labels: Exposition.Labels, json: JSONValue) in
+                let names = [region["name"], node["zone"], node["name"]].map { $0?.string ?? "" }
+                return ([("region", names[0]), ("zone", names[1]), ("node", names[2])], node)
+            }
+        }
+        func each(
+            _ name: String,
+            _ kind: Exposition.Kind,
+            _ help: String,
+            _ value: (JSONValue) -> JSONValue?
+        ) {
+            page.begin(name, kind, help)
+            for node in nodes { page.sample(node.labels, value(node.json)) }
+        }
+        each("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
+            $0["state"] == "ready" ? 1 : 0
+        }
+        each(
+            "node_uncounted",
+            .gauge,
+            "1 if the node is running but does not report its usage counters."
+        ) {
+            self.silent.contains($0["name"]?.string ?? "") ? 1 : 0
+        }
+        each("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
+            $0["report"]?["residentBytes"]
+        }
+        each("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
+            $0["report"]?["cpuMicroseconds"]?.uint64.map { .decimal($0, places: 6) }
+        }
+        each(
+            "node_groups_led",
+            .gauge,
+            "Raft groups (partitions and catalogs) that the node leads."
+        ) {
+            $0["report"]?["groups"]?["leading"]
+        }
+    }
+
+    private func writeHosts(_ page: inout Exposition) {
+        let hosts = self.status.list("hosts").map {
+            (labels: [("host", $0["host"]?.string ?? "")] as Exposition.Labels, json: $0)
+        }
+        guard !hosts.isEmpty else { return }
+        func seconds(_ name: String, _ member: String, places: Int, _ help: String) {
+            page.begin("host_\(name)_seconds", .gauge, help)
+            for (labels, json) in hosts {
+                guard let value = json[member]?.int else { continue }
+                let digits = JSONValue.decimal(UInt64(value.magnitude), places: places).numberText
+                page.sample(labels, digits.map { .number(value < 0 ? "-" + $0 : $0) })
+            }
+        }
+        seconds(
+            "clock_offset",
+            "clockOffsetNs",
+            places: 9,
+            "Wall-clock offset of the host from the supervisor, in seconds."
+        )
+        seconds(
+            "clock_error",
+            "clockErrorNs",
+            places: 9,
+            "Error bound of the clock offset, in seconds."
+        )
+        seconds(
+            "round_trip",
+            "roundTripUs",
+            places: 6,
+            "Round-trip time from the supervisor to the host, in seconds."
+        )
+        page.begin("agent_heard", .gauge, "1 if the node's agent responds and accepts commands.")
+        for (labels, json) in hosts {
+            for agent in json.list("agents") {
+                let isHeard = agent["trouble"]?.string == nil
+                page.sample(labels + [("node", agent["node"]?.string ?? "")], isHeard ? 1 : 0)
+            }
+        }
+    }
+
+    private func writeCluster(_ page: inout Exposition) {
+        let outages = self.status.list("regions").map {
+            (region: $0["name"]?.string ?? "", text: $0["outage"]?.string)
+        }
+        page.begin(
+            "region_outage",
+            .gauge,
+            "1 if a fault makes the region's endpoint fail all requests."
+        )
+        for (region, text) in outages {
+            let isOut = text != nil && text != OutageWords.failsSome
+            page.sample([("region", region)], isOut ? 1 : 0)
+        }
+        page.begin(
+            "region_partial_outage",
+            .gauge,
+            "1 if a fault makes the region's endpoint fail some requests."
+        )
+        for (region, text) in outages {
+            page.sample([("region", region)], text == OutageWords.failsSome ? 1 : 0)
+        }
+        let faults = self.status.list("faults")
+        page.begin("faults", .gauge, "Number of active faults.")
+        page.sample([], .integer(faults.count))
+        page.begin("fault_info", .gauge, "One series per active fault; always 1.")
+        for fault in faults {
+            page.sample(["id", "kind", "title"].map { ($0, fault[$0]?.string ?? "") }, 1)
+        }
+    }
+
+    private func writeCapacity(_ subjects: Subjects, _ page: inout Exposition) {
+        let millionths = UInt64((self.scale ?? .real).millionths)
+        page.begin(
+            "capacity_scale",
+            .gauge,
+            "Factor applied to DynamoDB's capacity limits; 0 if throttling is off."
+        )
+        page.sample([], self.scale == nil ? 0 : .decimal(millionths, places: 6))
+        page.begin(
+            "capacity_limit_units",
+            .gauge,
+            "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
+        )
+        for resource in self.resources {
+            for use in CapacityUse.allCases {
+                let mode = resource.isOnDemand ? "on_demand" : "provisioned"
+                page.sample(
+                    resource.subject.labels + [("use", "\(use)"), ("mode", mode)],
+                    .decimal(resource.allowance(use).unitsPerSecond * millionths, places: 6)
+                )
+            }
+        }
+        page.begin("consumed_units_total", .counter, "Capacity units consumed, unscaled.")
+        for (subject, counts) in subjects {
+            let tallies = [
+                ("read", "local", counts.reads), ("write", "local", counts.writes),
+                ("write", "replication", counts.replicated),
+            ]
+            for (use, source, tally) in tallies {
+                let labels = subject.labels + [("use", use), ("source", source)]
+                page.sample(labels, .units(half: tally.sum))
+            }
+        }
+        page.begin("throttle_events_total", .counter, "Throttled reads and writes.")
+        for (subject, counts) in subjects {
+            for reason in ThrottleReason.all {
+                page.sample(
+                    subject.labels + [("use", "\(reason.use)"), ("cause", reason.cause.name)],
+                    count: counts.throttles[reason] ?? 0
+                )
+            }
+        }
+    }
+
+    private func writeRequests(_ subjects: Subjects, _ page: inout Exposition) {
+        let tables = subjects.filter { $0.subject.index == nil }
+        let rows = tables.flatMap { subject, counts in
+            counts.operations.sorted { $0.key < $1.key }.map {
+                (labels: subject.labels + [("operation", $0.key)], counts: $0.value)
+            }
+        }
+        page.begin("requests_total", .counter, "Requests, counted once per table that they access.")
+        for (labels, counts) in rows {
+            let outcomes = [
+                ("success", counts.latencies.tally.count), ("throttled", counts.throttled),
+                ("condition_failed", counts.failedConditions), ("conflict", counts.conflicts),
+                ("system_error", counts.systemErrors),
+            ]
+            for (name, count) in outcomes {
+                page.sample(labels + [("outcome", name)], count: count)
+            }
+        }
+        page.begin(
+            "request_duration_seconds",
+            .histogram,
+            "Latency of successful requests, measured in the node, in seconds."
+        )
+        for (labels, counts) in rows { page.histogram(labels, counts.latencies) }
+        page.begin("user_errors_total", .counter, "Requests rejected because of a client error.")
+        for region in self.regions {
+            page.sample([("region", region)], count: self.totals.userErrors[region] ?? 0)
+        }
+        page.begin("expired_items_total", .counter, "Items deleted by Time to Live (TTL).")
+        for (subject, counts) in tables { page.sample(subject.labels, count: counts.expired) }
+        page.begin("stream_records_total", .counter, "Stream records returned by GetRecords.")
+        for (subject, counts) in tables { page.sample(subject.labels, count: counts.records.sum) }
+    }
+
+    private func writeReplication(_ subjects: Subjects, _ page: inout Exposition) {
+        var arrivals: [LagReport.Route: (lags: Durations, bytes: UInt64)] = self.backlogs.mapValues
+        {
+            _ in (Durations(), 0)
+        }
+        let regions = self.regions
+        for (subject, counts) in subjects {
+            for (source, lags) in counts.lags where regions.contains(source) {
+                let route = LagReport.Route(
+                    table: subject.table,
+                    source: source,
+                    destination: subject.region
+                )
+                arrivals[route] = (lags, counts.receivedBytes[source] ?? 0)
+            }
+        }
+        let routes = arrivals.sorted { $0.key < $1.key }
+        page.begin(
+            "replication_lag_seconds",
+            .histogram,
+            "Replication lag of changes received from another region, in seconds."
+        )
+        for (route, arrived) in routes { page.histogram(route.labels, arrived.lags) }
+        page.begin(
+            "replication_bytes_total",
+            .counter,
+            "Bytes of changes received from another region."
+        )
+        for (route, arrived) in routes { page.sample(route.labels, count: arrived.bytes) }
+        let backlogs = self.backlogs.sorted { $0.key < $1.key }
+        page.begin(
+            "replication_backlog_changes",
+            .gauge,
+            "Changes not yet replicated (lower bound)."
+        )
+        for (route, backlog) in backlogs {
+            // A source that was level when it fell silent may have anything by now.
+            let least = backlog.changes == .atLeast(0) ? nil : backlog.changes.least
+            page.sample(route.labels, least.map { .integer($0) })
+        }
+        page.begin(
+            "replication_backlog_age_seconds",
+            .gauge,
+            "Approximate age of the oldest unreplicated change, in seconds."
+        )
+        for (route, backlog) in backlogs {
+            let age = backlog.age.most ?? backlog.age.least
+            page.sample(route.labels, age.map { .decimal($0, places: 6) })
+        }
+    }
+}
+
+extension UsageSubject {
+    fileprivate var labels: Exposition.Labels {
+        [("region", self.region), ("table", self.table)]
+            + (self.index.map { [("index", $0)] } ?? [])
+    }
+}
+
+extension LagReport.Route {
+    fileprivate var labels: Exposition.Labels {
+        [("table", self.table), ("source", self.source), ("destination", self.destination)]
+    }
+}
+
+extension Telemetry {
+    /// Combines the status with the latest counters, for Prometheus.
+    public func scrape(status: JSONValue) -> Scrape {
+        Scrape(
+            status: status,
+            backlogs: self.changes.census.backlogs(now: self.cluster.loop.now),
+            totals: self.usage.totals,
+            resources: self.cluster.regionNames.flatMap { self.usage.resources(in: $0) ?? [] },
+            silent: self.usage.silent,
+            scale: self.cluster.topology.tables.capacity,
+            caches: self.caches.latest
+        )
+    }
+}

@@ -1,0 +1,209 @@
+import CommandKit
+public import JSON
+public import Throttling
+
+/// A table, or one of its global indexes, in one region.
+public struct UsageSubject: Hashable, Comparable {
+    public var region: String
+    public var table: String
+    public var index: String?
+
+    public static func < (lhs: Self, rhs: Self) -> Bool {
+        (lhs.table, lhs.index ?? "", lhs.region) < (rhs.table, rhs.index ?? "", rhs.region)
+    }
+}
+
+extension UsageSubject {
+    /// Of what a node of the region says; nil when that names no table.
+    init?(_ json: JSONValue, in region: String) {
+        guard let table = json["table"]?.string else { return nil }
+        self.init(region: region, table: table, index: json["index"]?.string)
+    }
+}
+
+/// How many values there were, their sum, and the least and the greatest of them.
+public struct UsageTally: Equatable {
+    public private(set) var count: UInt64 = 0
+    public private(set) var sum: UInt64 = 0
+    public private(set) var min = UInt64.max
+    public private(set) var max: UInt64 = 0
+
+    /// Adds `[count, sum, least, greatest]`.
+    public mutating func add(_ json: JSONValue?) {
+        guard let four = json?.array?.compactMap(\.uint64), four.count == 4 else { return }
+        self.merge(UsageTally(count: four[0], sum: four[1], min: four[2], max: four[3]))
+    }
+
+    public mutating func merge(_ other: UsageTally) {
+        self.count &+= other.count
+        self.sum &+= other.sum
+        self.min = Swift.min(self.min, other.min)
+        self.max = Swift.max(self.max, other.max)
+    }
+}
+
+/// Spans of time in nanoseconds, with enough of them for percentiles.
+public struct Durations: Equatable {
+    public private(set) var tally = UsageTally()
+    public private(set) var histogram = LagHistogram()
+
+    public mutating func add(_ json: JSONValue?) {
+        guard let json else { return }
+        self.tally.add(json["tally"])
+        self.histogram.merge(LagHistogram(json: json["buckets"] ?? .null))
+    }
+
+    public mutating func merge(_ other: Durations) {
+        self.tally.merge(other.tally)
+        self.histogram.merge(other.histogram)
+    }
+}
+
+/// What was refused, and for which limit.
+public struct ThrottleReason: Hashable, Sendable {
+    public var use: CapacityUse
+    public var cause: ThrottleCause
+
+    public static let all = CapacityUse.allCases.flatMap { use in
+        ThrottleCause.allCases.map { ThrottleReason(use: use, cause: $0) }
+    }
+}
+
+/// Half units that were taken, and reads and writes that were refused.
+public struct Consumption: Equatable {
+    public var reads: UInt64 = 0
+    public var writes: UInt64 = 0
+    public var throttles: [ThrottleReason: UInt64] = [:]
+
+    public subscript(use: CapacityUse) -> UInt64 { use == .read ? self.reads : self.writes }
+
+    public func refused(_ use: CapacityUse) -> UInt64 {
+        self.throttles.reduce(0) { $0 &+ ($1.key.use == use ? $1.value : 0) }
+    }
+
+    public mutating func merge(_ other: Consumption) {
+        self.reads &+= other.reads
+        self.writes &+= other.writes
+        self.throttles.merge(other.throttles, uniquingKeysWith: &+)
+    }
+}
+
+/// How the requests of one operation have ended.
+public struct RequestCounts: Equatable {
+    public struct Kind: Hashable {
+        public var operation: String
+        /// Of a statement.
+        public var verb: String?
+    }
+
+    /// Of those that succeeded.
+    public private(set) var latencies = Durations()
+    public private(set) var items = UsageTally()
+    public private(set) var throttled: UInt64 = 0
+    public private(set) var failedConditions: UInt64 = 0
+    public private(set) var systemErrors: UInt64 = 0
+    public private(set) var conflicts: UInt64 = 0
+
+    public mutating func add(_ row: JSONValue) {
+        self.latencies.add(row["latencies"])
+        self.items.add(row["items"])
+        self.throttled &+= row.count("throttled")
+        self.failedConditions &+= row.count("failedConditions")
+        self.systemErrors &+= row.count("systemErrors")
+        self.conflicts &+= row.count("conflicts")
+    }
+
+    public mutating func merge(_ other: RequestCounts) {
+        self.latencies.merge(other.latencies)
+        self.items.merge(other.items)
+        self.throttled &+= other.throttled
+        self.failedConditions &+= other.failedConditions
+        self.systemErrors &+= other.systemErrors
+        self.conflicts &+= other.conflicts
+    }
+}
+
+/// All that the nodes of a region have counted of a table or an index, in true units.
+public struct UsageCounts: Equatable {
+    /// In half units, as are the next two.
+    public private(set) var reads = UsageTally()
+    /// Of clients, and of a table in its index.
+    public private(set) var writes = UsageTally()
+    /// Of other regions.
+    public private(set) var replicated = UsageTally()
+    public private(set) var throttles: [ThrottleReason: UInt64] = [:]
+    /// By their places in the table, from one, as they were at the time.
+    public private(set) var partitions: [Int: Consumption] = [:]
+    public private(set) var requests: [RequestCounts.Kind: RequestCounts] = [:]
+    public private(set) var expired: UInt64 = 0
+    /// What calls of GetRecords have returned.
+    public private(set) var records = UsageTally()
+    public private(set) var recordBytes = UsageTally()
+    /// By the region that has sent them, as are the lags.
+    private(set) var receivedBytes: [String: UInt64] = [:]
+    public private(set) var lags: [String: Durations] = [:]
+
+    var getRecordsCalls: UInt64 { self.records.count }
+
+    /// With the verbs of statements together.
+    public var operations: [String: RequestCounts] {
+        self.requests.reduce(into: [:]) {
+            $0[$1.key.operation, default: RequestCounts()].merge($1.value)
+        }
+    }
+
+    var consumption: Consumption {
+        Consumption(
+            reads: self.reads.sum,
+            writes: self.writes.sum &+ self.replicated.sum,
+            throttles: self.throttles
+        )
+    }
+
+    /// Adds what a node has counted of a partition, or of the whole.
+    public mutating func add(cell: JSONValue) {
+        var own = UsageCounts()
+        own.reads.add(cell["reads"])
+        own.writes.add(cell["writes"])
+        own.replicated.add(cell["replicated"])
+        own.records.add(cell["records"])
+        own.recordBytes.add(cell["recordBytes"])
+        own.expired = cell.count("expired")
+        for throttles in cell.list("throttles") {
+            guard let use = CapacityUse(rawValue: UInt8(clamping: throttles.count("use"))),
+                let cause = ThrottleCause(rawValue: UInt8(clamping: throttles.count("cause")))
+            else { continue }
+            own.throttles[ThrottleReason(use: use, cause: cause)] = throttles.count("count")
+        }
+        for arrivals in cell.list("arrivals") {
+            guard let source = arrivals["source"]?.string else { continue }
+            own.receivedBytes[source] = arrivals.count("bytes")
+            own.lags[source, default: Durations()].add(arrivals["lags"])
+        }
+        self.merge(own)
+        guard let place = cell["partition"]?.int else { return }
+        self.partitions[place, default: Consumption()].merge(own.consumption)
+    }
+
+    public mutating func add(requests row: JSONValue) {
+        guard let operation = row["operation"]?.string else { return }
+        let kind = RequestCounts.Kind(operation: operation, verb: row["verb"]?.string)
+        self.requests[kind, default: RequestCounts()].add(row)
+    }
+
+    /// Adds all but the partitions, whose places do not last.
+    public mutating func merge(_ other: UsageCounts) {
+        self.reads.merge(other.reads)
+        self.writes.merge(other.writes)
+        self.replicated.merge(other.replicated)
+        self.throttles.merge(other.throttles, uniquingKeysWith: &+)
+        for (kind, counts) in other.requests {
+            self.requests[kind, default: RequestCounts()].merge(counts)
+        }
+        self.expired &+= other.expired
+        self.records.merge(other.records)
+        self.recordBytes.merge(other.recordBytes)
+        self.receivedBytes.merge(other.receivedBytes, uniquingKeysWith: &+)
+        for (source, lags) in other.lags { self.lags[source, default: Durations()].merge(lags) }
+    }
+}

@@ -1,0 +1,22 @@
+/// What was counted since the supervisor began, of the tables and indexes that there are.
+public struct UsageTotals {
+    public private(set) var counts: [UsageSubject: UsageCounts] = [:]
+    /// By region.
+    public private(set) var userErrors: [String: UInt64] = [:]
+    /// Absent at the last sweep: they go at the next, so that a scrape still sees their end.
+    private var absent: Set<UsageSubject> = []
+    private var sweptMinute: UInt64 = 0
+
+    public mutating func add(_ round: UsageRound, exists: (UsageSubject) -> Bool) {
+        for (subject, counts) in round.counts {
+            self.counts[subject, default: UsageCounts()].merge(counts)
+        }
+        self.userErrors.merge(round.userErrors, uniquingKeysWith: &+)
+        let minute = round.at / 60_000_000_000
+        guard minute != self.sweptMinute else { return }
+        self.sweptMinute = minute
+        let absent = Set(self.counts.keys.filter { !exists($0) })
+        for subject in absent.intersection(self.absent) { self.counts[subject] = nil }
+        self.absent = absent
+    }
+}

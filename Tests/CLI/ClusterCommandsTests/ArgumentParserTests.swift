@@ -1,0 +1,245 @@
+import ClusterCommands
+import CommandKit
+import Foundation
+import JSON
+import Testing
+
+private let parser = ArgumentParser(commands: CommandCatalog.all)
+
+/// The words of a line as a shell cuts them, where double quotes are all that it knows.
+private func words(of line: String) -> [String] {
+    line.split(separator: "\"", omittingEmptySubsequences: false).enumerated()
+        .flatMap { (index, part) in
+            index % 2 == 1 ? [String(part)] : part.split(separator: " ").map(String.init)
+        }
+}
+
+private func parsed(_ line: String) throws -> ParsedCommand {
+    let request = try parser.parse(words(of: line))
+    guard case .run(let command) = request else {
+        throw UsageError("help instead of a command", hint: "")
+    }
+    return command
+}
+
+private func warnings(_ line: String) throws -> [String] {
+    var found: [String] = []
+    _ = try parser.parse(words(of: line)) { found.append($0) }
+    return found
+}
+
+private func refusal(_ line: String) -> UsageError? {
+    do throws(UsageError) {
+        _ = try parser.parse(line.split(separator: " ").map(String.init))
+        return nil
+    } catch {
+        return error
+    }
+}
+
+@Suite("Command lines are understood or refused with the way on") struct ArgumentParserTests {
+    @Test("positionals and options mix in any order, values follow a blank or an equals sign")
+    func forms() throws {
+        for line in [
+            "fault slow us-east-1 eu-west-1 --latency 200ms --one-way",
+            "fault slow --latency=200ms us-east-1 --one-way eu-west-1",
+        ] {
+            let command = try parsed(line)
+            #expect(command.spec.name == "fault slow")
+            #expect(command.positionals == ["us-east-1", "eu-west-1"])
+            #expect(command.value("--latency") == "200ms")
+            #expect(command.has("--one-way") && !command.has("--loss"))
+        }
+    }
+
+    @Test("a value may begin with a minus sign, and the last of two wins")
+    func signedValue() throws {
+        let command = try parsed("fault clock eu-west-1 --offset 1s --offset -500ms")
+        #expect(command.value("--offset") == "-500ms")
+    }
+
+    @Test("two dashes end the options")
+    func endOfOptions() throws {
+        #expect(try parsed("diff -- --odd-name").positionals == ["--odd-name"])
+    }
+
+    @Test(
+        "what is unknown is refused with the nearest known word",
+        arguments: [
+            ("statsu", "status"), ("stop", "\"down\""), ("kill a", "\"fault kill\""),
+            ("faults kill x", "Usage: atoll faults"),
+            ("fault kil x", "fault kill"),
+            ("lag --wndow 3s", "--window"), ("fault", "atoll fault --help"),
+            ("topology chekc x", "topology check"), ("up --detahc", "--detach"),
+            ("trigger list", "\"atoll triggers\" shows"),
+        ]
+    )
+    func suggestions(line: String, hint: String) throws {
+        let error = try #require(refusal(line))
+        #expect((error.message + error.hint).contains(hint))
+    }
+
+    @Test(
+        "a former name parses like the current name and warns once",
+        arguments: [
+            ("apply five-regions --json", "cluster apply five-regions --json", "cluster apply"),
+            ("partitions split t", "partition split t", "partition split"),
+            ("capacity music --last 15m --json", "capacity music --since 15m --json", "--since"),
+            ("capacity --last=1m --last=2m", "capacity --since 1m --since 2m", "--since"),
+        ]
+    )
+    func formerNames(former: String, current: String, advice: String) throws {
+        let (old, new) = (try parsed(former), try parsed(current))
+        #expect(old.spec.name == new.spec.name && old.positionals == new.positionals)
+        #expect(old.options.elementsEqual(new.options) { $0 == $1 })
+        #expect(try warnings(former).map { $0.contains(advice) } == [true])
+        #expect(try warnings(current).isEmpty)
+    }
+
+    @Test("only options that the user wrote cause a deprecation warning")
+    func deprecatedOptions() throws {
+        #expect(try warnings("up --history h") == ["--history is deprecated; use --record FOLDER"])
+        #expect(try warnings("up --history h --detached").isEmpty)
+        #expect(try warnings("diff -- --among").isEmpty)
+    }
+
+    @Test(
+        "missing and superfluous words are refused",
+        arguments: [
+            "fault kill", "fault partition a", "down now", "up a b", "lag --window",
+            "lag --json=yes",
+            "lag --window --json",
+        ]
+    )
+    func counts(line: String) { #expect(refusal(line) != nil) }
+
+    @Test(
+        "help is asked for in three ways",
+        arguments: [
+            ("", [] as [String]), ("--help", []),
+            ("fault kill --help", ["fault", "kill"]), ("fault --help", ["fault"]),
+            ("up -h", ["up"]),
+        ]
+    )
+    func help(line: String, path: [String]) throws {
+        let request = try parser.parse(line.split(separator: " ").map(String.init))
+        guard case .help(let asked) = request else {
+            Issue.record("no help for \(line)")
+            return
+        }
+        #expect(asked == path)
+    }
+
+    @Test("every command has a path of its own, help, and examples that parse to itself")
+    func catalog() throws {
+        #expect(Set(CommandCatalog.all.map(\.name)).count == CommandCatalog.all.count)
+        let help = HelpText(commands: CommandCatalog.all, style: .plain)
+        for spec in CommandCatalog.all {
+            #expect(!spec.examples.isEmpty, "\(spec.name)")
+            #expect(try help.text(for: spec.path).contains(spec.usage))
+            for example in spec.examples {
+                #expect(
+                    try parsed(String(example.line.dropFirst("atoll ".count))).spec.name
+                        == spec.name
+                )
+            }
+        }
+    }
+
+    @Test("what only other commands write is not in help, and is not suggested")
+    func internalOptions() throws {
+        let help = HelpText(commands: CommandCatalog.all, style: .plain)
+        let text = try help.text(for: ["up"], isWhole: true)
+        #expect(text.contains("--detach ") && !text.contains("--detached"))
+        #expect(try parsed("up --detached").has("--detached"))
+        #expect(refusal("up --detachd")?.hint.contains("\"--detach\"") == true)
+    }
+
+    @Test(
+        "what may follow is offered",
+        arguments: [
+            ("fau", "fault faults"), ("fault k", "kill"), ("help fault k", "kill"),
+            ("fault kill ", "TARGET"), ("fault kill --for ", "DURATION"), ("fault kill a ", ""),
+            ("fault slow --one-way --for 1s a ", "B"),
+            ("fault clock a --offset -1s --d", "--drift"),
+            ("up --det", "--detach"), ("'fault' \"k", "kill"),
+            ("dax --region=R", "--region=REGION"), ("dax --region =", "REGION"),
+            ("up --time = x9 ", "TOPOLOGY"), ("dax ", "flush"), ("nonsense ", ""), ("diff -- ", ""),
+        ]
+    )
+    func completion(line: String, offered: String) {
+        let completion = Completion(commands: CommandCatalog.all) { name, _ in [name] }
+        let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
+        #expect(completion.candidates(for: words).map(\.word).joined(separator: " ") == offered)
+    }
+
+    @Test("commands that are named mean the cluster that was chosen")
+    func choice() throws {
+        #expect(try parsed("faults").choice.isEmpty)
+        let view = FaultView(.plain, choice: try parsed("faults --cluster mine").choice)
+        #expect(view.injected(["id": "f1"]).hasSuffix("heal it: atoll heal f1 --cluster mine\n"))
+    }
+
+    @Test("every kind of fault has a command, and the other way round")
+    func faultsMatchCommands() {
+        let commands = CommandCatalog.all.filter { $0.path[0] == "fault" }.map { $0.path[1] }
+        #expect(Set(commands) == Set(FaultRegistry.kinds.map { $0.kind }))
+    }
+}
+
+@Suite("Command lines of faults become requests") struct FaultCommandTests {
+    @Test("quantities are sent in the units of the control API")
+    func slow() throws {
+        let line =
+            "fault slow us-east-1 rest --latency 1.5ms --jitter 2ms --loss 2% "
+            + "--bandwidth 8Mbit --for 30s --one-way"
+        let json = try FaultCommand.request(try parsed(line))
+        #expect(
+            json == [
+                "kind": "slow", "a": "us-east-1", "b": "rest", "latencyUs": 1500, "jitterUs": 2000,
+                "lossPpm": 20_000, "bandwidth": 1_000_000, "forMs": 30_000, "oneWay": true,
+            ]
+        )
+    }
+
+    @Test("targets are named as the kind of fault names them")
+    func targets() throws {
+        #expect(
+            try FaultCommand.request(try parsed("fault clock n --offset -2s --drift 40ppm")) == [
+                "kind": "clock", "target": "n", "offsetNs": -2_000_000_000, "driftPpm": 40,
+            ]
+        )
+        #expect(
+            try FaultCommand.request(
+                try parsed("fault endpoint r --shape errors --error 503")
+            ) == ["kind": "endpoint", "region": "r", "shape": "errors", "error": "503"]
+        )
+        #expect(
+            try FaultCommand.request(try parsed("fault region-down r --for 1s")) == [
+                "kind": "region-down", "region": "r", "forMs": 1_000,
+            ]
+        )
+        #expect(
+            try FaultCommand.request(try parsed("fault pause-replication a")) == [
+                "kind": "pause-replication", "a": "a",
+            ]
+        )
+        #expect(
+            try FaultCommand.request(try parsed("fault restart n --wipe")) == [
+                "kind": "restart", "target": "n", "wipe": true,
+            ]
+        )
+        #expect(
+            try FaultCommand.request(try parsed("fault kill n --wipe --force")) == [
+                "kind": "kill", "target": "n", "wipe": true, "force": true,
+            ]
+        )
+    }
+
+    @Test("a number without unit is refused with what may be written")
+    func units() throws {
+        let command = try parsed("fault slow a b --latency 3")
+        let error = #expect(throws: ClusterError.self) { try FaultCommand.request(command) }
+        #expect(error?.hint.contains("70ms") == true)
+    }
+}

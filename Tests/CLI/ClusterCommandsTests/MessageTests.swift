@@ -1,0 +1,178 @@
+import ClusterCommands
+import CommandKit
+import EventLoop
+import Glibc
+import JSON
+import Testing
+import Topology
+
+@Suite("What cannot be done is answered with what can") struct FaultMessageTests {
+    private func error(_ json: JSONValue) throws -> FaultError {
+        let text = "regions: [us-east-1, eu-west-1]\nnetwork: {latency: none}\n"
+        let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
+        return try #require(throws: FaultError.self) {
+            try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
+        }
+    }
+
+    @Test("a node or zone is known, and is no region")
+    func parts() throws {
+        for word in ["us-east-1-a", "us-east-1/a"] {
+            let error = try self.error(["kind": "region-down", "region": .string(word)])
+            #expect(error.message.contains("only a part of us-east-1"), "\(error)")
+            #expect(error.hint.contains("Did you mean us-east-1?"))
+        }
+        let unknown = try self.error(["kind": "region-down", "region": "all"])
+        #expect(unknown.message == "unknown target all")
+    }
+
+    @Test("an option of another shape is answered with the whole command")
+    func shapes() throws {
+        let late = try self.error([
+            "kind": "region-down", "region": "us-east-1", "latencyUs": 3_000_000,
+        ])
+        #expect(
+            late.hint == "Use: atoll fault region-down us-east-1 --shape slow --latency 3s"
+        )
+        let wrong = try self.error([
+            "kind": "endpoint", "region": "us-east-1", "shape": "slow", "error": "503",
+        ])
+        #expect(wrong.hint == "Use: atoll fault endpoint us-east-1 --shape errors --error 503")
+    }
+}
+
+@Suite("Faults for people") struct FaultViewTests {
+    @Test("one that is still being measured is listed as such")
+    func measuring() {
+        var fault: JSONValue = [
+            "id": "f1", "title": "slow a ⇄ b +12s", "ageMs": 3_000, "remainingMs": 30_000,
+            "measuring": true, "measurements": [],
+        ]
+        func row() -> String? {
+            let lines = FaultView(.plain, choice: "").list(["faults": [fault]]).split(
+                separator: "\n"
+            )
+            return lines.dropFirst().first.map { String($0) }
+        }
+        #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
+        fault["measuring"] = false
+        fault["measurements"] = [["what": "a → b", "before": "70 ms", "after": "12 s"]]
+        #expect(row()?.hasSuffix("3.0 s    30.0 s  a → b: 70 ms → 12 s") == true)
+        fault["measurements"] = [
+            ["what": "links of a", "before": "not measured", "after": "not measured"]
+        ]
+        #expect(row()?.hasSuffix("30.0 s  links of a: not measured") == true)
+    }
+
+    @Test(
+        "who comes too late to heal one is told how it ended",
+        arguments: [
+            (nil, "healed f1 kill a\n"), (.byItself, "already expired: f1 kill a\n"),
+            (.healed, "already healed by another command: f1 kill a\n"),
+        ] as [(FaultStatus.End?, String)]
+    )
+    func late(end: FaultStatus.End?, text: String) {
+        var fault: JSONValue = ["id": "f1", "title": "kill a"]
+        if let end { fault["endedBefore"] = .string(end.rawValue) }
+        #expect(FaultView(.plain, choice: "").healed(["healed": [fault]], isAll: false) == text)
+    }
+}
+
+@Suite("Diff says what it compared, and who may have the rest") struct ComparisonViewTests {
+    private func text(
+        _ result: String,
+        regions: [(String, Int)],
+        left: [JSONValue] = [],
+        missing: [JSONValue] = []
+    ) -> String {
+        let table: JSONValue = [
+            "table": "notes", "result": .string(result), "partitions": 4,
+            "regions": .array(
+                regions.map { ["region": .string($0.0), "items": .integer($0.1)] }
+            ),
+            "notCompared": .array(left),
+        ]
+        let report: JSONValue = [
+            "result": .string(result), "waitedMs": 5, "asOfNs": 5,
+            "backlogChanges": .integer(missing.count), "missing": .array(missing),
+            "tables": [table],
+        ]
+        return ComparisonView(
+            json: report,
+            style: .plain,
+            asked: " notes",
+            choice: " --cluster c"
+        ).text
+    }
+
+    @Test("counts that differ between equal regions are explained")
+    func counts() {
+        let note = "item counts differ because of later writes"
+        #expect(self.text("equal", regions: [("a", 5), ("b", 7)]).contains(note))
+        #expect(!self.text("equal", regions: [("a", 7), ("b", 7)]).contains(note))
+    }
+
+    @Test("one region is compared with nothing")
+    func alone() {
+        for (result, left) in [("undecided", [["region": "a", "reason": "alone"]]), ("equal", [])]
+            as [(String, [JSONValue])]
+        {
+            let text = self.text(result, regions: [("a", 5)], left: left)
+            #expect(text.contains("nothing was compared"), "\(text)")
+            #expect(!text.contains("reached every region"), "\(text)")
+        }
+    }
+
+    @Test("a region that lost its tables is no longer being given them")
+    func lost() {
+        let lost: JSONValue = ["region": "b", "reason": "lost"]
+        let text = self.text("undecided", regions: [("a", 5)], left: [lost])
+        #expect(text.contains("recover, see atoll status") && !text.contains("backfilling"))
+        #expect(!text.contains("reached every region"), "\(text)")
+    }
+
+    @Test("a region that does not answer may mend what differs")
+    func absent() {
+        let regions = [("a", 5), ("b", 7)]
+        let silent: JSONValue = ["region": "c", "reason": "silent"]
+        let text = self.text("different", regions: regions, left: [silent])
+        #expect(text.contains("c may have the") && text.contains("atoll heal --all"), "\(text)")
+        #expect(!self.text("different", regions: regions).contains("heal"))
+    }
+
+    @Test("to wait is advised where it can help, for the table that was asked about")
+    func waiting() {
+        let regions = [("a", 5), ("b", 7)]
+        let way: JSONValue = ["table": "notes", "source": "a", "destination": "b", "changes": 1]
+        let wait = "wait for them: atoll diff notes --wait 30s --cluster c"
+        let silent = ["b", "c"].map { region -> JSONValue in
+            ["region": .string(region), "reason": "leaderless", "partitions": [1]]
+        }
+        let concerned = self.text("undecided", regions: regions, left: [silent[0]], missing: [way])
+        #expect(
+            concerned.contains("needs leaders in b: atoll heal --all --cluster c"),
+            "\(concerned)"
+        )
+        #expect(!concerned.contains("wait for"))
+        #expect(self.text("different", regions: regions, missing: [way]).contains(wait))
+        #expect(
+            self.text("different", regions: regions, left: [silent[1]], missing: [way])
+                .contains(wait)
+        )
+    }
+}
+
+@Suite("Clusters of other places") struct NeighbourTests {
+    @Test("a command for one names its directory")
+    func commands() throws {
+        let json: JSONValue = [
+            "name": "c", "phase": "ready", "pid": 1, "controlPort": 1, "gatewayPort": 2,
+            "regions": [], "nodes": [], "directory": "/tmp/tour/.atoll/c",
+        ]
+        var state = try #require(ClusterState(json: json))
+        #expect(state.command("down") == "cd /tmp/tour && atoll down")
+        state.directory = "/data/clusters/c"
+        #expect(state.command("down") == "ATOLL_DIR=/data/clusters atoll down")
+        #expect(Neighbours.cluster(of: getpid()) == nil)
+    }
+}

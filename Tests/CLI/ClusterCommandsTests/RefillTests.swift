@@ -1,0 +1,100 @@
+import ClusterCommands
+import JSON
+import Primitives
+import Testing
+
+@Suite("The refill of a node without its disk ends, or tells what it waits for") struct RefillTests
+{
+    private func copies(
+        _ whole: Int?,
+        bytes: Int = 40,
+        heldBy: [String] = [],
+        leaderless: JSONValue? = nil
+    ) -> JSONValue {
+        let own: JSONValue =
+            whole.map {
+                [
+                    "placed": 4, "whole": .integer($0), "bytes": .integer(bytes),
+                    "bytesWhole": .integer(bytes / 4 * $0),
+                ]
+            } ?? .null
+        return [
+            "nodes": [
+                [
+                    "name": "us-a", "region": "us", "copies": own,
+                    "heldBy": .array(heldBy.map { .string($0) }),
+                ],
+                ["name": "us-b", "region": "us", "copies": .null, "heldBy": ["f9"]],
+            ],
+            "leaderless": .array(leaderless.map { [$0] } ?? []),
+        ]
+    }
+
+    /// What is said at each second, and how it ends.
+    private func stage(_ answers: [(at: UInt64, json: JSONValue)]) -> RefillProgress.Stage {
+        var progress = RefillProgress(of: ["us-a"], now: 0)
+        for (at, json) in answers {
+            let stage = progress.take(json, now: .seconds(at))
+            guard stage == .underWay else { return stage }
+        }
+        return .underWay
+    }
+
+    @Test("it is whole when all copies are, and may take its time while it goes on")
+    func whole() {
+        #expect(self.stage([(1, self.copies(0)), (200, self.copies(4))]) == .whole)
+        #expect(self.stage([(1, self.copies(0)), (290, self.copies(1))]) == .underWay)
+        #expect(self.stage([(1, self.copies(0)), (302, self.copies(0))]) == .stuck([]))
+    }
+
+    @Test("a node that another fault keeps down is not waited for, and the way out is named")
+    func held() {
+        #expect(
+            self.stage([(0, self.copies(nil, heldBy: ["f2", "f3"]))])
+                == .stuck([
+                    "us-a is not running because of f2, f3; heal that too: atoll heal f2"
+                ])
+        )
+    }
+
+    @Test("who says nothing, or has no leader, is waited for some seconds")
+    func hindered() {
+        let silent = self.copies(nil)
+        #expect(self.stage([(1, silent), (4, silent)]) == .underWay)
+        #expect(self.stage([(1, silent), (7, silent)]) == .stuck(["us-a does not respond"]))
+        let election = self.copies(1, leaderless: ["region": "us", "text": "no leader"])
+        #expect(self.stage([(1, election), (5, election), (6, self.copies(4))]) == .whole)
+        #expect(self.stage([(1, election), (7, election)]) == .stuck(["no leader"]))
+        let lost = self.copies(1, leaderless: ["region": "us", "text": "gone", "lost": true])
+        #expect(self.stage([(1, lost)]) == .stuck(["gone"]))
+    }
+
+    @Test("what clients write meanwhile is no progress, and a node that answers anew is")
+    func writes() {
+        let election: JSONValue = ["region": "us", "text": "no leader"]
+        let growing = (1...7).map { second in
+            (
+                at: UInt64(second),
+                json: self.copies(1, bytes: 40 + 4 * second, leaderless: election)
+            )
+        }
+        #expect(self.stage(growing) == .stuck(["no leader"]))
+        #expect(self.stage(Array(growing.dropLast())) == .underWay)
+        let back = [(at: UInt64(5), json: self.copies(nil)), (at: 6, json: growing[0].json)]
+        #expect(self.stage(back + [(at: 10, json: growing[6].json)]) == .underWay)
+    }
+
+    @Test("a fault that did not end well fails, unless force gave up what is lost")
+    func exitCodes() {
+        func code(whole: Bool, expected: String) -> Int32 {
+            FaultCommand.exitCode([
+                "measurements": [["what": "us-a", "expected": .string(expected)]],
+                "refill": ["whole": .bool(whole)],
+            ])
+        }
+        #expect(code(whole: true, expected: "another process") == 0)
+        #expect(code(whole: false, expected: "another process") == 1)
+        #expect(code(whole: false, expected: "as --force allows") == 0)
+        #expect(FaultCommand.exitCode(["measurements": []]) == 0, "it took no disk")
+    }
+}

@@ -1,0 +1,161 @@
+import ClusterCommands
+import CommandKit
+import EventLoop
+import Glibc
+import JSON
+import TestSupport
+import Testing
+
+@Suite("One start at a time in a cluster's directory") struct DirectoryLockTests {
+    private static func place(_ name: String) -> String { "/tmp/atoll-\(name)-\(getpid())" }
+
+    @Test("a second one is refused, and who is refused leaves nothing behind")
+    func exclusive() throws {
+        let place = Self.place("lock")
+        defer { try? Files.remove(place) }
+        let directory = ClusterDirectory(path: place + "/c")
+        let lock = try DirectoryLock.take(directory) { "" }
+        #expect(directory.isStarting)
+        let error = try #require(throws: ClusterError.self) {
+            try DirectoryLock.take(directory) { "atoll up mine.yaml --cluster c-2" }
+        }
+        #expect(error.message.contains("is already starting"), "\(error)")
+        #expect(error.hint.hasSuffix("second cluster: atoll up mine.yaml --cluster c-2"))
+        lock.release()
+        #expect(!directory.isStarting && !Files.exists(place))
+        try DirectoryLock.take(directory) { "" }.release()
+    }
+
+    @Test("a detached supervisor holds on to it until it ends")
+    func shared() throws {
+        let place = Self.place("shared-lock")
+        defer { try? Files.remove(place) }
+        let directory = ClusterDirectory(path: place + "/c")
+        let lock = try DirectoryLock.take(directory) { "" }
+        try Files.write([1], to: directory.supervisorLog)
+        let loop = try EventLoop()
+        // Reads until its standard input ends.
+        let command = ChildProcess.Command("/bin/cat", [], shared: lock.file)
+        let child = try loop.spawn(command) { _, _ in }
+        lock.release()
+        #expect(directory.isStarting)
+        child.closeInput()
+        loop.run()
+        #expect(!directory.isStarting)
+    }
+}
+
+@Suite("A supervisor that is stopped") struct StandstillTests {
+    @Test("it is not waited for, and the way out is named")
+    func stopped() throws {
+        let loop = try EventLoop()
+        let child = try loop.spawn(ChildProcess.Command("/bin/cat", [])) { _, _ in }
+        let json: JSONValue = [
+            "name": "c", "phase": "ready", "pid": .integer(child.pid), "controlPort": 1,
+            "gatewayPort": 2, "regions": [], "nodes": [],
+        ]
+        let state = try #require(ClusterState(json: json))
+        #expect(state.standstill == nil)
+        try child.kill(SIGSTOP)
+        #expect(loop.run { ProcessTable.isStopped(child.pid) })
+        #expect(state.standstill?.hint == "Resume it: kill -CONT \(child.pid)")
+        try child.kill(SIGKILL)
+        loop.run()
+        #expect(state.standstill == nil)
+    }
+}
+
+@Suite("Ports that are not free", .serialized) struct PortCheckTests {
+    @Test("who is just going is waited for, and nobody else")
+    func ports() throws {
+        let (found, questions) = try MainLoop.run { loop -> ([[PortCheck.Taken]], Int) in
+            var questions = 0
+            guard let listener = try? loop.listen(port: 0, onAccept: { $0.abort() }) else {
+                return ([], 0)
+            }
+            let ports = [(port: listener.port, purpose: "the gateway")]
+            let stays = await PortCheck(on: loop) { port in
+                questions += 1
+                return PortCheck.isLeft(port)
+            }.taken(ports)
+            loop.timer(afterNanoseconds: 200_000_000) { listener.close() }
+            let goes = await PortCheck(on: loop, isGoing: { _ in true }).taken(ports)
+            return ([stays, goes], questions)
+        }
+        try #require(found.count == 2)
+        // Asked again is waited for.
+        #expect(questions <= 1)
+        #expect(found[0].first?.text.contains("the gateway: port ") == true)
+        #expect(found[0].first?.text.contains("is in use by process \(getpid())") == true)
+        #expect(found[1].isEmpty)
+    }
+
+    @Test("of whom nothing can be found any more, it is going")
+    func gone() { #expect(PortCheck.isLeft(1)) }
+}
+
+@Suite("Why a process ended") struct LastLineTests {
+    @Test("the last line that it wrote itself, and none of a process before it")
+    func lastLine() throws {
+        let path = "/tmp/atoll-last-line-\(getpid())"
+        defer { try? Files.remove(path) }
+        #expect(Files.lastLine(path) == nil)
+        try Files.write(Array("old\nno space left\n  Try: atoll up\n".utf8), to: path)
+        #expect(Files.lastLine(path) == "no space left")
+        #expect(Files.lastLine(path, after: 4) == "no space left")
+        #expect(Files.lastLine(path, after: Files.size(path)) == nil)
+    }
+}
+
+@Suite("A command that starts the same again") struct StartCommandTests {
+    private func start(_ words: String...) throws -> StartCommand {
+        let parser = ArgumentParser(commands: CommandCatalog.all)
+        guard case .run(let command) = try parser.parse(["up"] + words) else {
+            throw UsageError("help instead of a command", hint: "")
+        }
+        return StartCommand(command)
+    }
+
+    @Test("it keeps the topology and the options that were asked for")
+    func line() throws {
+        let start = try self.start("./my own.yaml", "--detach", "--fresh", "--port-offset", "500")
+        #expect(
+            start.line(adding: [("--port-offset", "1500")])
+                == "atoll up './my own.yaml' --detach --fresh --port-offset 1500"
+        )
+        #expect(
+            start.line(without: StartCommand.aboutData, adding: [("--fresh-region", "us-east-1")])
+                == "atoll up './my own.yaml' --detach --port-offset 500 --fresh-region us-east-1"
+        )
+        #expect(try self.start().beginningAnew == "atoll up --fresh")
+    }
+
+    @Test("a recording that is there is not named again")
+    func recording() throws {
+        let path = "/tmp/atoll-record-\(getpid())"
+        defer { try? Files.remove(path) }
+        let start = try self.start("--record", path)
+        #expect(start.line() == "atoll up --record \(path)")
+        try Files.createDirectory(path)
+        try Files.write([1], to: Recording(path).clients)
+        #expect(start.line() == "atoll up")
+    }
+
+    @Test("the process in the background is asked for the same, and names what was asked")
+    func detached() throws {
+        let words = try self.start("--detach", "--die-with-parent", "--cluster=c").detachedWords
+        #expect(words == ["up", "--cluster", "c", "--detached"])
+        let start = try self.start("--cluster", "c", "--detached")
+        #expect(start.isDetached && start.line() == "atoll up --cluster c --detach")
+    }
+
+    @Test("a start in the background that failed is one error")
+    func failure() {
+        let printed = "a-1 ended\natoll: port 80 is in use\n       and 3 more\n  Stop that.\n\n"
+        let error = ClusterError.failedStart(printed, log: "/log")
+        #expect(error.message == "port 80 is in use\n       and 3 more\n  Stop that.")
+        #expect(error.hint.isEmpty)
+        let silent = ClusterError.failedStart("\n", log: "/log")
+        #expect(silent == ClusterError("the cluster did not start", hint: "Its log: /log"))
+    }
+}

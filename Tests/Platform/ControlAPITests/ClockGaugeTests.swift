@@ -1,0 +1,46 @@
+import Primitives
+import Testing
+
+@Suite("Another host's clock")
+struct ClockGaugeTests {
+    @Test(
+        "the true offset is within the error, however unequal the ways",
+        arguments: UInt64(1)...20
+    )
+    func bounds(seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        // Two seconds behind, and 100 ppm fast.
+        func ahead(at now: UInt64) -> Int64 { Int64(now / 10_000) - 2_000_000_000 }
+        var (gauge, now) = (ClockGauge(), Nanoseconds.seconds(10))
+        for _ in 0..<200 {
+            let (there, back) = (random.below(80_000_000), random.below(5_000_000))
+            let reading = UInt64(Int64(now + there) + ahead(at: now + there))
+            now += there + back
+            gauge.take(reading, own: now, roundTrip: there + back, now: now)
+            now += .milliseconds(250)
+            let offset = try #require(gauge.offset(now: now))
+            #expect((offset.nanoseconds - ahead(at: now)).magnitude <= offset.error, "seed \(seed)")
+        }
+        #expect(try #require(gauge.offset(now: now)).error < .milliseconds(15), "seed \(seed)")
+    }
+
+    @Test("a clock that was set is believed at once, by a worse reading too")
+    func step() {
+        var gauge = ClockGauge()
+        #expect(gauge.offset(now: 0) == nil)
+        gauge.take(1_000, own: 1_010, roundTrip: 20, now: 0)
+        gauge.take(1_000, own: 1_100, roundTrip: 400, now: 0)
+        #expect(gauge.offset(now: 0) == ClockOffset(0, error: 10))
+        gauge.take(9_000, own: 1_200, roundTrip: 400, now: 0)
+        #expect(gauge.offset(now: 0) == ClockOffset(8_000, error: 200))
+    }
+
+    @Test("errors add up, and a region is as uncertain as its hosts are apart")
+    func arithmetic() {
+        let (one, other) = (ClockOffset(100, error: 10), ClockOffset(-20, error: 30))
+        #expect(one - other == ClockOffset(120, error: 40))
+        #expect(ClockOffset(spanning: [one, other]) == ClockOffset(30, error: 80))
+        #expect(one.isCertain && !other.isCertain)
+        #expect(ClockOffset(3_000_140_000, error: 60_000).text == "+3000.1 ms ± 0.2 ms")
+    }
+}

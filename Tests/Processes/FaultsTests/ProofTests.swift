@@ -1,0 +1,117 @@
+import CommandKit
+import HTTPClient
+import JSON
+import Primitives
+import Testing
+import Topology
+
+@Suite("A change is proved by what is different, not by what is as it should be") struct ProofTests
+{
+    private let plain = LinkSettings(latency: .milliseconds(35))
+
+    /// Round trips in milliseconds; of five probes, those that are missing were lost.
+    private func probe(_ roundTrips: [UInt64], arrived: Int? = 5) -> LinkProbe {
+        LinkProbe(
+            roundTrips: roundTrips.map { $0 * 1_000 },
+            lost: 5 - roundTrips.count,
+            arrived: arrived
+        )
+    }
+
+    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbe) -> Bool
+    {
+        let old = LinkExpectation(forward: former, backward: self.plain)
+        let expectation = LinkExpectation(forward: new, backward: self.plain, former: former)
+        #expect(expectation.accepts(after), "it is as it should be")
+        return expectation.tells(after, after: old)
+    }
+
+    @Test("a cut, unless the link was already cut")
+    func cuts() {
+        let nothing = self.probe([], arrived: 0)
+        #expect(self.tells(from: self.plain, to: .cut, nothing))
+        #expect(self.tells(from: .cut, to: self.plain, self.probe([70, 70, 70, 70, 70])))
+        #expect(!self.tells(from: .cut, to: .cut, nothing), "another fault cuts it too")
+    }
+
+    @Test(
+        "a delay, if it is more than the noise; jitter by the middle of the round trips",
+        arguments: [
+            (100, 0, [170, 170, 170, 170, 170], true), (1, 0, [71, 71, 71, 71, 71], false),
+            (0, 40, [71, 80, 95, 99, 108], true), (0, 1, [70, 70, 71, 71, 71], false),
+        ] as [(UInt64, UInt64, [UInt64], Bool)]
+    )
+    func delays(latency: UInt64, jitter: UInt64, slower: [UInt64], isTold: Bool) {
+        var slow = self.plain
+        slow.latency += .milliseconds(latency)
+        slow.jitter = .milliseconds(jitter)
+        let (before, after) = (self.probe([70, 70, 70, 70, 70]), self.probe(slower))
+        #expect(self.tells(from: self.plain, to: slow, after) == isTold)
+        #expect(self.tells(from: slow, to: self.plain, before) == isTold)
+    }
+
+    @Test("a loss and a limit, if bursts can show them")
+    func bursts() {
+        let trips = self.probe([70, 70, 70, 70, 70])
+        var after = trips
+        after.losses = LossReading(lost: 50, among: 500)
+        let lossy = LinkSettings(latency: self.plain.latency, lossPerMillion: 100_000)
+        #expect(self.tells(from: self.plain, to: lossy, after))
+        after.losses = LossReading(lost: 0, among: 8_000)
+        let rare = LinkSettings(latency: self.plain.latency, lossPerMillion: 10)
+        #expect(!self.tells(from: self.plain, to: rare, after))
+        after = trips
+        after.throughput = .bytesPerSecond(1_000_000)
+        let narrow = LinkSettings(latency: self.plain.latency, bandwidth: 1_000_000)
+        #expect(self.tells(from: self.plain, to: narrow, after))
+        after.throughput = .atOnce
+        #expect(self.tells(from: narrow, to: self.plain, after))
+        let wide = LinkSettings(latency: self.plain.latency, bandwidth: 1_000_000_000)
+        #expect(!self.tells(from: self.plain, to: wide, after))
+    }
+
+    @Test("an endpoint's misbehaviour, unless a client would have met the same before")
+    func endpoints() {
+        func answer(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
+            .success(HTTPAnswer(status: status, body: [], elapsed: milliseconds * 1_000_000))
+        }
+        let silent = EndpointEffect(isSilent: true)
+        let slow = EndpointEffect(latency: .seconds(1))
+        let well = EndpointLook(answer(200, 1), under: .none)
+        let hung = EndpointLook(.failure(.timedOut), under: .none)
+        let silenced = EndpointLook(.failure(.timedOut), under: silent)
+        let late = EndpointLook(answer(200, 1_001), under: slow)
+        let both = EndpointLook(answer(200, 2_001), under: EndpointEffect(latency: .seconds(2)))
+        #expect([well, silenced, late, both].allSatisfy(\.isAsExpected) && !hung.isAsExpected)
+        #expect(silenced.tells(after: .none) && well.tells(after: silent))
+        #expect(late.tells(after: .none) && well.tells(after: slow) && both.tells(after: slow))
+        #expect(!silenced.tells(after: silent) && !late.tells(after: slow))
+    }
+
+    @Test("a clock, if it was not as right before")
+    func clocks() {
+        let right = ClockReading(error: 1_000, driftPPM: 0, settings: .exact)
+        #expect(
+            right.shows(ClockSettings(offsetNanoseconds: 1_000_000)),
+            "two milliseconds are noise"
+        )
+        #expect(!right.shows(ClockSettings(offsetNanoseconds: 5_000_000)))
+        #expect(!right.shows(ClockSettings(driftPPM: 400)))
+    }
+
+    @Test("what is wrong is not called unproved")
+    func measurement() {
+        func measurement(_ ok: Bool) -> Measurement {
+            Measurement(
+                "x",
+                before: "a",
+                after: "a",
+                expected: "b",
+                ok: isAsExpected,
+                unproved: "it was so before"
+            )
+        }
+        #expect(measurement(true).json["unproved"]?.string == "it was so before")
+        #expect(measurement(false).json["unproved"] == JSONValue.null)
+    }
+}

@@ -1,0 +1,144 @@
+import Primitives
+import Testing
+
+/// The links between two nodes, probed in the way of the supervisor.
+private struct Pair {
+    var there: Link
+    var back: Link
+    var now = Instant(nanoseconds: .seconds(1))
+
+    private static let frameBytes = 20
+
+    init(_ settings: LinkSettings, seed: UInt64) {
+        self.there = Link(settings, seed: 2 * seed)
+        self.back = Link(settings, seed: 2 * seed + 1)
+    }
+
+    mutating func change(to settings: LinkSettings) {
+        self.there.change(to: settings, now: self.now)
+        self.back.change(to: settings, now: self.now)
+    }
+
+    mutating func probe(_ expectation: LinkExpectation) -> LinkProbe {
+        let end = self.now + .milliseconds(expectation.timeoutMilliseconds)
+        var probe = LinkProbe(roundTrips: [], lost: 0, arrived: 0)
+        for number in 0..<5 {
+            let sentAt = self.now + .milliseconds(5 * UInt64(number))
+            guard let arrivedAt = self.there.delivery(sentAt: sentAt, size: Self.frameBytes),
+                let returnedAt = self.back.delivery(sentAt: arrivedAt, size: Self.frameBytes)
+            else { continue }
+            if arrivedAt <= end { probe.arrived = (probe.arrived ?? 0) + 1 }
+            guard returnedAt <= end else { continue }
+            probe.roundTrips.append(returnedAt.since(sentAt) / 1_000)
+        }
+        self.now = end
+        guard !probe.roundTrips.isEmpty else { return probe }
+        let bytes = expectation.bandwidthFrameBytes
+        if bytes > 0 {
+            let frames = LinkExpectation.bandwidthFrames + 1
+            let meter = self.burst(expectation, frames, size: bytes + Self.frameBytes, span: 0)
+            let rate = meter.throughput.map { ThroughputReading.bytesPerSecond($0) } ?? .atOnce
+            probe.throughput = meter.count < 2 ? .nothing : rate
+        }
+        if expectation.lossFrames > 0 {
+            let frames = expectation.lossFrames
+            let span = Nanoseconds.milliseconds(700)
+            let meter = self.burst(expectation, frames, size: Self.frameBytes, span: span)
+            let (lost, among) = meter.losses(latency: expectation.forward.latency)
+            probe.losses = LossReading(lost: lost, among: among)
+        }
+        return probe
+    }
+
+    /// What of a burst arrives before patience ends.
+    private mutating func burst(
+        _ expectation: LinkExpectation,
+        _ frames: Int,
+        size: Int,
+        span: Nanoseconds
+    ) -> BurstMeter {
+        var meter = BurstMeter()
+        let end = self.now + span + expectation.burstPatience
+        for number in 0..<frames {
+            let sentAt = self.now + span * UInt64(number) / UInt64(frames)
+            guard let at = self.there.delivery(sentAt: sentAt, size: size), at <= end else {
+                continue
+            }
+            meter.add(.init(sentAt: sentAt, arrivedAt: at, bytes: size))
+        }
+        self.now = end
+        return meter
+    }
+}
+
+@Suite("Whatever slowness is allowed can be injected, and healed") struct SlowLinkTests {
+    struct Case: Sendable, CustomTestStringConvertible {
+        var testDescription: String
+        var effect: LinkSettings
+        /// Whether probes can show it.
+        var isShown = true
+
+        init(_ name: String, _ effect: LinkSettings, isShown: Bool = true) {
+            self.testDescription = name
+            self.effect = effect
+            self.isShown = isShown
+        }
+    }
+
+    static let cases = [
+        Case("20 s", LinkSettings(latency: .seconds(20))),
+        Case("a minute, and jitter", LinkSettings(latency: .seconds(60), jitter: .seconds(60))),
+        Case("1 kbit", LinkSettings(bandwidth: 125)),
+        Case("16 kbit", LinkSettings(bandwidth: 2_000)),
+        Case("1 Mbit with loss", LinkSettings(lossPerMillion: 50_000, bandwidth: 125_000)),
+        Case(
+            "1 kbit with loss",
+            LinkSettings(lossPerMillion: 50_000, bandwidth: 125),
+            isShown: false
+        ),
+        Case("half is lost", LinkSettings(lossPerMillion: 500_000)),
+        Case("90 % is lost", LinkSettings(lossPerMillion: 900_000)),
+        Case("800 ms and 20 %", LinkSettings(latency: .milliseconds(800), lossPerMillion: 200_000)),
+        Case("20 s and 90 %", LinkSettings(latency: .seconds(20), lossPerMillion: 900_000)),
+        Case(
+            "jitter that looks like loss",
+            LinkSettings(jitter: .milliseconds(500), lossPerMillion: 10_000),
+            isShown: false
+        ),
+    ]
+
+    @Test("all of it, nearly always at the first look", arguments: cases)
+    func slow(_ slow: Case) {
+        let plain = LinkSettings(latency: .milliseconds(35))
+        let effect = plain.worsened(by: slow.effect)
+        let former = LinkExpectation(forward: plain, backward: plain)
+        let injected = LinkExpectation(forward: effect, backward: effect, former: plain)
+        let healed = LinkExpectation(forward: plain, backward: plain, former: effect)
+        var (accepted, told) = (0, 0)
+        for seed in 0..<50 as Range<UInt64> {
+            var pair = Pair(plain, seed: seed)
+            _ = pair.probe(former)
+            pair.change(to: effect)
+            let start = pair.now
+            let after = pair.probe(injected)
+            #expect(pair.now.since(start) <= .seconds(35), "a command waits for it")
+            accepted += injected.accepts(after) ? 1 : 0
+            told += injected.tells(after, after: former) ? 1 : 0
+            pair.change(to: plain)
+            let end = pair.probe(healed)
+            #expect(healed.accepts(end), "seed \(seed): \(end.text)")
+        }
+        #expect(accepted >= 48, "of 50")
+        #expect(slow.isShown ? told >= 30 : told <= 20, "\(told) of 50")
+    }
+
+    @Test("what is too slow to be seen is not called lost")
+    func text() {
+        var probe = LinkProbe(roundTrips: [], lost: 5, arrived: 0)
+        #expect(probe.text == "nothing arrives (5 lost)")
+        probe.patience = LinkExpectation.patienceMax
+        #expect(probe.text == "nothing within 10.0 s")
+        probe.roundTrips = [4_000_000, 4_100_000]
+        #expect(probe.text == "round trip 4100.0 ms, 5 delayed")
+    }
+}

@@ -1,0 +1,147 @@
+import ClusterCommands
+import CommandKit
+import Dashboard
+import JSON
+import Testing
+
+@Suite("What is seen of caches") struct CacheWatchTests {
+    private static let second: UInt64 = 1_000_000_000
+
+    private static func item(_ price: Int) -> JSONValue {
+        ["id": ["S": "a"], "name": ["S": "tea"], "price": ["N": .string("\(price)")]]
+    }
+
+    /// Without an item it is a large one.
+    private static func entry(_ item: JSONValue?, stamp: JSONValue = "1.0") -> JSONValue {
+        var entry: JSONValue = [
+            "table": "orders", "key": ["id": ["S": "a"]], "stamp": stamp, "ageNs": 5,
+            "leftNs": .integer(2 * Self.second),
+        ]
+        entry["item"] = item
+        return entry
+    }
+
+    private static let newer: JSONValue = ["stamp": "2.1", "region": "eu", "item": item(12)]
+
+    private static func sample(_ entry: JSONValue, _ stored: JSONValue?) -> StaleSample {
+        StaleSample([entry], stored: [stored], again: [entry])
+    }
+
+    @Test func aStaleEntryTellsWhatDiffers() throws {
+        let sample = Self.sample(Self.entry(Self.item(10)), Self.newer)
+        let entry = try #require(sample.stale.first)
+        #expect([entry.key, entry.cached, entry.stored] == ["id=a", "price=10", "price=12"])
+        #expect(entry.writtenIn == "eu" && sample.longestLeft == 2 * Self.second)
+    }
+
+    @Test func whatAReaderWouldGetDecides() {
+        let gone: JSONValue = ["item": .null]
+        let cases: [(entry: JSONValue, stored: JSONValue?, count: JSONValue)] = [
+            (Self.entry(Self.item(10)), ["stamp": "1.0"], 0),
+            (Self.entry(Self.item(12)), Self.newer, 0),
+            (Self.entry(Self.item(10), stamp: .null), Self.newer, 1),
+            (Self.entry(.null, stamp: .null), gone, 0),
+            (Self.entry(.null, stamp: .null), Self.newer, 1),
+            (Self.entry(Self.item(10)), gone, 1),
+            (Self.entry(nil), ["stamp": "2.1"], 1),
+            (Self.entry(nil, stamp: .null), ["stamp": "2.1"], .null),
+            (Self.entry(Self.item(10)), nil, .null),
+        ]
+        for (entry, stored, count) in cases {
+            #expect(Self.sample(entry, stored).json["count"] == count)
+        }
+    }
+
+    @Test func aWriteThatPassesThroughIsNotStale() {
+        let old = Self.entry(Self.item(10))
+        var (underWay, younger) = (old, old)
+        underWay["isWritten"] = true
+        younger["ageNs"] = 1
+        for again in [[underWay], [younger], [Self.entry(Self.item(12), stamp: "2.1")], []] {
+            let sample = StaleSample([old], stored: [Self.newer], again: again)
+            #expect(sample.stale.isEmpty && sample.compared == 0)
+        }
+    }
+
+    private static func node(_ name: String, pid: Int = 1, uptime: Int = 1, hits: Int) -> JSONValue
+    {
+        let row: JSONValue = [
+            "name": "orders", "itemHits": .integer(hits), "itemMisses": 1,
+            "savedHalfUnits": .integer(hits),
+        ]
+        return [
+            "name": .string(name), "pid": .integer(pid), "state": "ready",
+            "status": ["role": "replica", "uptimeNs": .integer(uptime), "tables": [row]],
+        ]
+    }
+
+    private static let silent: JSONValue = [
+        "name": "b", "pid": 1, "state": "silent", "status": .null,
+    ]
+
+    private static func report(_ nodes: JSONValue..., primary: JSONValue = "a") -> CacheReport {
+        CacheReport(["name": "cache", "region": "us", "primary": primary, "nodes": .array(nodes)])
+    }
+
+    @Test func aNodeThatDoesNotAnswerIsUnknown() {
+        let report = Self.report(Self.node("a", hits: 3), Self.silent)
+        #expect(report.totals["hits"] == 3 && report.totals["isWhole"] == false)
+        #expect(Self.report(Self.silent).totals == .null)
+        var ledger = CacheLedger()
+        ledger.take([report], now: 0)
+        #expect(ledger.recent(report) == nil)
+        let cluster = report.json.adding(["totals": report.totals, "stale": .null])
+        let text = CacheView(["clusters": [cluster]], .plain).text
+        for words in ["75 %", "counters are missing for b", "stale: unknown"] {
+            #expect(text.firstRange(of: words) != nil)
+        }
+    }
+
+    @Test func savingsOutlastARestartAndCountOnce() {
+        var ledger = CacheLedger()
+        let nodes = [
+            Self.node("b", uptime: 5, hits: 10), Self.node("b", uptime: 4, hits: 8), Self.silent,
+            Self.node("b", uptime: 7, hits: 12), Self.node("b", pid: 2, hits: 20),
+        ]
+        for node in nodes { ledger.take([Self.report(node)], now: Self.second) }
+        let (savings, ended) = ledger.takeSavings()
+        #expect(savings.map(\.halfUnits) == [32] && ended == ["b"])
+        let again = ledger.takeSavings()
+        #expect(again.savings.isEmpty)
+        let last = Self.report(nodes[4])
+        #expect(ledger.recent(last)?.hits == 32)
+        ledger.take([last], now: 11 * Self.second)
+        #expect(ledger.recent(last)?.hits == 0)
+    }
+
+    @Test func theNodeThatServesIsSampled() {
+        var ledger = CacheLedger()
+        let report = Self.report(Self.node("a", hits: 1), Self.node("b", hits: 9))
+        ledger.take([report], now: 0)
+        #expect(ledger.busiest(report) == "b")
+        #expect(ledger.busiest(Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
+        ledger.take([report], now: 11 * Self.second)
+        #expect(ledger.busiest(report) == "a")
+        var full = Self.node("c", hits: 0)
+        full["status"]?["items"] = 1
+        let restarted = Self.report(Self.node("a", pid: 2, hits: 5), full)
+        ledger.take([restarted], now: 12 * Self.second)
+        #expect(ledger.busiest(restarted) == "c")
+    }
+
+    @Test func eventsAreFewAndNeverOfWhatIsUnknown() {
+        let old = Self.entry(Self.item(10))
+        let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
+        let fresh = Self.sample(old, ["stamp": "1.0"])
+        let looks: [(primary: JSONValue, sample: StaleSample?, at: UInt64, [FilmEvent.Kind])] = [
+            ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
+            ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
+            ("b", stale, 6, []), ("b", stale, 11, [.cache]),
+        ]
+        var news = CacheNews()
+        for (primary, sample, at, kinds) in looks {
+            let told = news.look(Self.report(primary: primary), sample, now: at * Self.second)
+            #expect(told.map(\.kind) == kinds)
+        }
+    }
+}

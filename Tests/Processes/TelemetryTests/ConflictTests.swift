@@ -1,0 +1,368 @@
+import ClusterCommands
+import CommandKit
+import Glibc
+import JSON
+import Testing
+import Topology
+
+/// An entry of a ledger: a write of "us" that lost to one of "eu".
+private func conflict(
+    _ number: Int,
+    key: String,
+    at: Int,
+    relation: String = "concurrent",
+    leads: (winner: JSONValue, loser: JSONValue) = (.null, .null),
+    margin: Int = 5_000_000
+) -> JSONValue {
+    func side(_ region: String, _ time: Int, _ lead: JSONValue, _ value: String) -> JSONValue {
+        [
+            "time": .string("\(time)"), "region": .string(region), "leadNs": lead, "kind": "put",
+            "item": ["pk": ["S": .string(key)], "n": ["N": .string(value)]],
+        ]
+    }
+    let time = 100_000_000_000
+    return [
+        "number": .integer(number), "table": "t", "key": ["pk": ["S": .string(key)]],
+        "relation": .string(relation), "decidedAtNs": .integer(at),
+        "winner": side("eu", time + margin, leads.winner, "2"),
+        "loser": side("us", time, leads.loser, "1"),
+    ]
+}
+
+@Suite("Conflicts have one number in all regions, for good") struct ConflictIndexTests {
+    private let us = ConflictIndex.Ledger(region: "us", partition: 1)
+    private let eu = ConflictIndex.Ledger(region: "eu", partition: 9)
+
+    @Test("what several regions decided is one entry; numbers follow the decisions")
+    func merging() {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
+        index.take([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
+        #expect(index.settle { _, _ in true })
+        #expect(index.latest().total == 3)
+        let latest = index.latest(max: 2).entries
+        #expect(latest.map(\.number) == [3, 2] && latest.map(\.decidedAt) == [90, 20])
+        #expect(index.entry(2)?.places == [self.us: 1, self.eu: 1])
+        #expect(index.read(self.us) == 2 && index.read(self.eu) == 2)
+        #expect(!index.settle { _, _ in true }, "nothing new")
+    }
+
+    /// In "eu" another write followed the first winner before the loser came.
+    @Test("a write that lost to several others is one, told with the newest of them")
+    func oneLoss() throws {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
+        _ = index.settle { _, _ in true }
+        index.take([conflict(2, key: "y", at: 40)], of: self.us)
+        index.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
+        _ = index.settle { _, _ in true }
+        #expect(index.latest().entries.map(\.number) == [1, 2])
+        let entry = try #require(index.entry(1))
+        #expect(entry.places == [self.eu: 1] && entry.regions == ["eu", "us"])
+        // What cannot be asked now does not hide what others tell.
+        #expect(
+            index.latest { $0 == self.us }.entries.map(\.places) == [[self.us: 2], [self.us: 1]]
+        )
+        let text = index.text
+        #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
+        var again = ConflictIndex(text: text)
+        again.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
+        _ = again.settle { _, _ in true }
+        #expect(again.latest().entries.map(\.number) == [1])
+    }
+
+    @Test("what only a region has that cannot be asked is not listed, and keeps its number")
+    func unreadable() {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
+        index.take([conflict(1, key: "x", at: 20)], of: self.eu)
+        _ = index.settle { _, _ in true }
+        #expect(index.latest { $0 == self.eu }.entries.map(\.number) == [1])
+        #expect(index.entry(2)?.places == [self.us: 2])
+    }
+
+    @Test("numbers of a former process go once all ledgers were read, and are not given again")
+    func formerNumbers() {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
+        _ = index.settle { _, _ in true }
+        var again = ConflictIndex(text: index.text)
+        again.take([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
+        _ = again.settle { _, _ in true }
+        #expect(again.forgetFormer() && !again.forgetFormer())
+        #expect(again.text.split(separator: "\n").count == 3, "the next number and two conflicts")
+        #expect(again.latest().entries.map(\.number) == [3, 2])
+    }
+
+    @Test("a number stays with its conflict when others come late, and after a new start")
+    func stability() {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 30)], of: self.us)
+        _ = index.settle { _, _ in true }
+        index.take([conflict(2, key: "older", at: 10)], of: self.us)
+        _ = index.settle { _, _ in true }
+        var again = ConflictIndex(text: index.text)
+        again.take(
+            [conflict(1, key: "new", at: 5), conflict(2, key: "x", at: 30)],
+            of: self.eu
+        )
+        again.take([conflict(2, key: "older", at: 10)], of: self.us)
+        _ = again.settle { _, _ in true }
+        #expect(again.latest().entries.map(\.number) == [1, 2, 3])
+    }
+
+    @Test("its memory follows the ledgers") func memory() {
+        var index = ConflictIndex()
+        index.take((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
+        _ = index.settle { _, _ in true }
+        #expect((50_000...150_000).contains(index.bytes))
+        _ = index.settle { _, number in number > 990 }
+        #expect(index.bytes < 2_000)
+    }
+
+    @Test("what no ledger keeps is forgotten, and its number is not given again")
+    func forgetting() {
+        var index = ConflictIndex()
+        index.take([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
+        _ = index.settle { _, _ in true }
+        _ = index.settle { _, number in number > 2 }
+        #expect(index.latest().entries.isEmpty)
+        index = ConflictIndex(text: index.text)
+        index.take([conflict(3, key: "z", at: 3)], of: self.us)
+        _ = index.settle { _, _ in true }
+        #expect(index.latest().entries.map(\.number) == [3])
+    }
+}
+
+@Suite("A conflict tells who won, what was lost and whose clock was off")
+struct ConflictStoryTests {
+    private func story(_ json: JSONValue, _ clocks: [WrongClock] = []) throws -> JSONValue {
+        var index = ConflictIndex()
+        index.take([json], of: .init(region: "us", partition: 1))
+        _ = index.settle { _, _ in true }
+        return ConflictStory.json(try #require(index.entry(1)), json, WrongClock.log(clocks))
+    }
+
+    private func text(_ story: JSONValue) -> String? {
+        ConflictView.text(wrongClock: story["wrongClock"] ?? .null)
+    }
+
+    @Test("only what differs is told")
+    func differences() throws {
+        let story = try self.story(conflict(1, key: "x", at: 1))
+        #expect(story["id"] == "c1" && story["marginNs"] == 5_000_000)
+        #expect(
+            story["differences"] == [["attribute": "n", "won": ["N": "2"], "lost": ["N": "1"]]]
+        )
+        #expect(story["wrongClock"] == JSONValue.null)
+    }
+
+    @Test(
+        "the clock that was off is named",
+        arguments: [
+            (5_000, 3, [WrongClock("eu", 5)], "clock of eu 5.0 s ahead"),
+            (0, -5_000, [WrongClock("us", -5)], "clock of us 5.0 s behind"),
+            (nil, -2_000, [WrongClock("us", -2)], "clock of us 2.0 s behind"),
+            // Held up by a stamp that it had seen, and right again before it showed that time.
+            (0, -2_000, [WrongClock("us", -5, until: 103)], "clock of us 5.0 s behind"),
+            (2_000, nil, [WrongClock("eu", 2)], "clock of eu 2.0 s ahead"),
+            (2_000, nil, [WrongClock("eu", 2, node: "eu-b")], "clock of eu-b 2.0 s ahead"),
+            (0, 0, [], nil), (nil, nil, [], nil), (nil, 9, [], nil),
+            // Both have seen a stamp of the future; or the machine's own clock was set back.
+            (5_000, 5_000, [WrongClock("ap", 9)], "clock of ap 9.0 s ahead"),
+            (5_000, 5_000, [], nil),
+        ] as [(Int?, Int?, [WrongClock], String?)]
+    )
+    fileprivate func wrongClock(
+        winner: Int?,
+        loser: Int?,
+        clocks: [WrongClock],
+        text: String?
+    ) throws {
+        #expect(self.text(try self.story(self.skewed(winner, loser), clocks)) == text)
+    }
+
+    /// "eu" wins, at 100 s and 5 ms by its stamp; leads are in milliseconds.
+    private func skewed(_ winner: Int?, _ loser: Int?) -> JSONValue {
+        let leads = [winner, loser].map { $0.map { JSONValue.integer($0 * 1_000_000) } ?? .null }
+        return conflict(1, key: "x", at: 1, leads: (leads[0], leads[1]))
+    }
+
+    /// What "eu" wrote at 98 s has the stamp of 100 s, although its clock was right.
+    @Test(
+        "a region that carried another one's stamps on is not blamed for them",
+        arguments: [
+            ([WrongClock("ap", 5)], "clock of ap 5.0 s ahead"),
+            // Healed at 97 s, when it showed 102 s.
+            ([WrongClock("ap", 5, until: 97)], "clock of ap 5.0 s ahead"),
+            (
+                [WrongClock("ap", 5, node: "ap-a"), WrongClock("ap", 5, node: "ap-b")],
+                "clock of ap 5.0 s ahead"
+            ),
+            // Healed at 94 s, began at 99 s, or not far enough: none of them gave such a stamp.
+            ([WrongClock("ap", 5, until: 94)], nil), ([WrongClock("ap", 5, from: 99)], nil),
+            ([WrongClock("eu", 1)], nil), ([], nil),
+            // Either may have been it.
+            ([WrongClock("ap", 5), WrongClock("us", 9)], nil),
+        ] as [([WrongClock], String?)]
+    )
+    fileprivate func carried(clocks: [WrongClock], text: String?) throws {
+        let story = try self.story(self.skewed(2_000, 1_900), clocks)
+        let unknown = "timestamp 2.0 s ahead: clock skew on an unknown node"
+        #expect(self.text(story) == text ?? unknown)
+    }
+
+    @Test("a write that took long to commit blames nobody")
+    func slowCommit() throws {
+        let clocks = [WrongClock("eu", -3), WrongClock("us", -3, until: 50)]
+        #expect(self.text(try self.story(self.skewed(0, -3_000), clocks)) == nil)
+    }
+
+    @Test("a write that lost to what it had seen, by a right clock, proves the winner's wrong")
+    func inversion() throws {
+        func clock(loser lead: Int, _ clocks: [WrongClock]) throws -> String? {
+            self.text(
+                try self.story(
+                    conflict(
+                        1,
+                        key: "x",
+                        at: 1,
+                        relation: "skew-inversion",
+                        leads: (.null, .integer(lead)),
+                        margin: 4_000_000_000
+                    ),
+                    clocks
+                )
+            )
+        }
+        #expect(try clock(loser: 20, []) == "clock of eu ≥ 4.0 s ahead")
+        #expect(try clock(loser: 20, [WrongClock("eu", 5)]) == "clock of eu 5.0 s ahead")
+        #expect(try clock(loser: -4_000_000_000, []) == nil, "its own was behind")
+    }
+
+    @Test("wrong clocks are remembered by the next start, and end with their processes")
+    func remembered() {
+        var log = WrongClock.log([WrongClock("ap", 5), WrongClock("us", 1, until: 50)])
+        var again = ClockLog(regions: ["ap"])
+        again.take(log.text, endedBy: 120)
+        #expect(again.spans.map(\.until) == [120, 50_000_000_000])
+        // Told again what it is, a clock is wrong since the same time.
+        let effect = ClockSettings(offsetNanoseconds: 5_000_000_000)
+        log.begin("ap-a", of: "ap", effect, at: 7)
+        log.settle("ap-a", effect, at: 8)
+        #expect(log.spans.count == 2 && log.spans[0].until == nil)
+    }
+}
+
+/// A clock that was set wrong, in seconds; the whole region's unless a node is named.
+private struct WrongClock: Sendable {
+    var region: String
+    var offset: Int64
+    var node: String?
+    var from: UInt64
+    var until: UInt64?
+
+    init(
+        _ region: String,
+        _ offset: Int64,
+        node: String? = nil,
+        from: UInt64 = 1,
+        until: UInt64? = nil
+    ) {
+        self.region = region
+        self.offset = offset
+        self.node = node
+        self.from = from
+        self.until = until
+    }
+
+    /// Of regions with one node each, or two where a node is named.
+    static func log(_ clocks: [WrongClock]) -> ClockLog {
+        let second: UInt64 = 1_000_000_000
+        let pairs = Set(clocks.filter { $0.node != nil }.map(\.region))
+        var log = ClockLog(regions: ["us", "eu", "ap"] + pairs)
+        for clock in clocks {
+            let node = clock.node ?? "\(clock.region)-a"
+            let effect = ClockSettings(offsetNanoseconds: clock.offset * Int64(second))
+            log.begin(node, of: clock.region, effect, at: clock.from * second)
+            if let until = clock.until { log.settle(node, ClockSettings.exact, at: until * second) }
+        }
+        return log
+    }
+}
+
+@Suite("Times for people") struct TimeTextTests {
+    @Test("the date shows only when it is another day, in the reader's time zone")
+    func moments() {
+        let noon: UInt64 = 1_797_508_800_857_000_000  // 2026-12-17T12:00:00.857Z
+        let hour: UInt64 = 3_600_000_000_000
+        #expect(TimeText.moment(noon, now: noon + hour, offset: 0) == "12:00:00.857")
+        #expect(TimeText.moment(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
+        let tomorrow = noon + 13 * hour
+        #expect(TimeText.moment(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
+        #expect(TimeText.moment(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
+    }
+}
+
+@Suite("A ledger that falls silent is not an empty one", .serialized) struct LedgerSilenceTests {
+    /// Two nodes; the first is said to lead partition 1 of "us", and partition 2 of "eu" the other.
+    private static func census() -> ChangeCensus {
+        var census = ChangeCensus(regions: ["us", "eu"])
+        let answers = [1, 2].map { partition -> JSONValue in
+            let regions: JSONValue = [["region": "us"], ["region": "eu"]]
+            let lead: JSONValue = ["term": 1, "ways": [], "conflicts": 2, "conflictsKept": 2]
+            return [
+                "catalogVersion": 1,
+                "tables": [
+                    ["name": "t", "partitions": [.integer(partition)], "regions": regions]
+                ],
+                "replicas": [
+                    ["partition": .integer(partition), "changes": 2, "inbound": [], "lead": lead]
+                ],
+            ]
+        }
+        census.take(answers, askedAt: 1, heardAt: 2)
+        return census
+    }
+
+    /// What `conflicts` says when the leader in "us" gives so many answers and no more.
+    private static func report(answers: Int) throws -> JSONValue {
+        try MainLoop.run { _ in
+            let path = "/tmp/atoll-ledger-\(UInt64.random(in: 0...UInt64.max))"
+            var left = answers
+            let nodes = LedgerNodes(look: { Self.census() }) { node, _, after in
+                if node == 0 {
+                    guard left > 0 else { return nil }
+                    left -= 1
+                }
+                let all = [
+                    conflict(1, key: "both", at: 10),
+                    conflict(2, key: node == 0 ? "us" : "eu", at: 20 + node),
+                ]
+                return Array(all.dropFirst(Int(after)))
+            }
+            let clocks = ClockArchive(regions: ["us", "eu"], path: path + ".clocks")
+            let report = await ConflictArchive(nodes, clocks, path: path).latest(max: 10)
+            unlink(path)
+            return report
+        }
+    }
+
+    @Test("all is told while all answer", arguments: [2, 3])
+    func whole(answers: Int) throws {
+        let report = try Self.report(answers: answers)
+        #expect(report["silent"] == [] && report["total"] == 3)
+        #expect(report["conflicts"]?.array?.count == 3)
+    }
+
+    @Test("a leader that gives way between two questions makes its region silent")
+    func silent() throws {
+        for answers in 0...1 {
+            let report = try Self.report(answers: answers)
+            #expect(report["silent"] == ["us"])
+            // What the other region decided too is told by that one.
+            let keys = report["conflicts"]?.array?.compactMap { $0["key"]?["pk"]?["S"]?.string }
+            #expect(keys == ["eu", "both"])
+        }
+    }
+}

@@ -1,0 +1,125 @@
+import CommandKit
+import JSON
+import Primitives
+import Testing
+
+@Suite("Lag of a region is merged from its nodes' counts") struct LagReportTests {
+    private func answer(_ histogram: JSONValue, count: Int, max: Int) -> JSONValue {
+        [
+            "inbound": [
+                [
+                    "table": "t", "source": "a", "destination": "b", "window": 60,
+                    "count": .integer(count), "maxUs": .integer(max), "histogram": histogram,
+                ]
+            ],
+            "outbound": [
+                [
+                    "table": "t", "source": "b", "destination": "a", "backlogChanges": 3,
+                    "backlogBytes": 100, "watermarkAgeUs": .integer(max),
+                ]
+            ],
+        ]
+    }
+
+    private let route = LagReport.Route(table: "t", source: "a", destination: "b")
+    private let back = LagReport.Route(table: "t", source: "b", destination: "a")
+
+    @Test("counts and backlogs add up, maxima and ages take the greater")
+    func merge() {
+        var report = LagReport()
+        for answer in [
+            self.answer([[10, 1], [20, 1]], count: 2, max: 7),
+            self.answer([[20, 5], [3, 2]], count: 7, max: 5),
+        ] {
+            report.addArrivals(answer)
+            report.addBacklogs(answer)
+        }
+        #expect(report.routes == [self.route, self.back])
+        #expect(report.windows[self.route]?.map(\.count) == [9])
+        #expect(report.windows[self.route]?.map(\.max) == [7])
+        #expect(report.backlogs[self.back]?.changes == .exact(6))
+        #expect(report.backlogs[self.back]?.age == .exact(7))
+    }
+
+    @Test("what passed before changes were sent is told apart from the way")
+    func untilSent() {
+        var answer = self.answer([[100, 3]], count: 3, max: 700)
+        var inbound = answer["inbound"]?.array?.first ?? .null
+        inbound["untilSent"] = [[.integer(LogLinearBuckets.bucket(of: 90_000)), 3]]
+        answer["inbound"] = [inbound]
+        var report = LagReport()
+        report.addArrivals(answer)
+        let median = report.json(now: 0).first?["untilSentP50Us"]?.int ?? 0
+        #expect((89...91).contains(median), "\(median)")
+    }
+
+    @Test("what nobody can say is null, what did not happen is zero")
+    func unknown() {
+        var report = LagReport(
+            backlogs: [self.route: .none, self.back: .unknown(heardAt: nil)],
+            silent: ["b"]
+        )
+        report.addArrivals(["inbound": []])
+        let entries = report.json(now: 0)
+        #expect(entries.map { $0["source"]?.string } == ["a", "b"])
+        #expect(entries.map { $0["count"] } == [.null, 0])
+        #expect(entries.map { $0["p50Us"] } == [.null, .null])
+        #expect(entries.map { $0["backlogChanges"] } == [0, .null])
+    }
+
+    @Test("a count is not whole while its window reaches back to the end of a node")
+    func blindness() {
+        var report = LagReport()
+        report.addArrivals(self.answer([[10, 1]], count: 1, max: 7))
+        report.blindUntil = ["b": .seconds(100)]
+        #expect(report.json(now: .seconds(159)).first?["isWhole"] == false)
+        #expect(report.json(now: .seconds(161)).first?["isWhole"] == true)
+    }
+
+    @Test("merging is independent of the order and of how counts are spread over nodes")
+    func histogramMerge() {
+        let pieces: [LagHistogram] = [[[5, 1], [900, 2]], [[900, 1], [6, 4]], [[1, 1]]].map {
+            LagHistogram(json: $0)
+        }
+        var forward = LagHistogram()
+        var backward = LagHistogram()
+        for piece in pieces { forward.merge(piece) }
+        for piece in pieces.reversed() { backward.merge(piece) }
+        #expect(forward == backward)
+        #expect(forward == LagHistogram(json: [[1, 1], [5, 1], [6, 4], [900, 3]]))
+        #expect(forward.total == 9)
+    }
+
+    @Test("quantiles take the bucket in which the rank falls")
+    func quantiles() {
+        let histogram = LagHistogram(json: [[10, 50], [20, 40], [100, 10]])
+        #expect(histogram.quantile(perMille: 500) == 10)
+        #expect(histogram.quantile(perMille: 501) == 20)
+        #expect(histogram.quantile(perMille: 900) == 20)
+        #expect(histogram.quantile(perMille: 990) == 100)
+        #expect(LagHistogram().quantile(perMille: 500) == nil)
+    }
+
+    @Test(
+        "a bucket's middle lies within 1 % of every value that falls into it",
+        arguments: [
+            127, 128, 1_000, 70_000_000, 3_600_000_000_000,
+        ]
+    )
+    func buckets(value: UInt64) throws {
+        let bucket = LogLinearBuckets.bucket(of: value)
+        let histogram = LagHistogram(json: [[.integer(bucket), 1]])
+        let middle = try #require(histogram.quantile(perMille: 500))
+        #expect(abs(Double(middle) - Double(value)) <= Double(value) * 0.01)
+    }
+
+    @Test("nonsense in an answer is left out")
+    func nonsense() {
+        var report = LagReport()
+        report.addArrivals(["inbound": [["table": "t"], 5], "outbound": "x"])
+        report.addBacklogs(["outbound": "x"])
+        report.addArrivals(.null)
+        #expect(report.routes.isEmpty)
+        #expect(LagHistogram(json: [[1], ["a", 2], [-4, 1], [2, 3]]).total == 3)
+    }
+}

@@ -1,0 +1,100 @@
+import Dashboard
+import JSON
+import Testing
+
+private let second: UInt64 = 1_000_000_000
+
+/// A trigger in both partitions of the table "orders", each read by another node.
+private struct Partition {
+    var age: UInt64?
+    var taken = 0
+    var abandoned = 0
+    var failures = 0
+    var error: String?
+    /// Its leader answers.
+    var isThere = true
+
+    func json(_ place: Int) -> JSONValue {
+        [
+            "id": "t1", "partition": .integer(place), "taken": .integer(self.taken),
+            "abandoned": .integer(self.abandoned), "failures": .integer(self.failures),
+            "lastError": self.error.map { .string($0) } ?? .null,
+            "oldestAgeNs": self.age.map { .integer($0) } ?? .null,
+        ]
+    }
+}
+
+@Suite("How triggers stand in a film") struct TriggerWatchTests {
+    private var watch: TriggerWatch
+    private var census = ChangeCensus(regions: ["us", "us"])
+
+    init() {
+        let nodes = ["us-a", "us-b"].map { Film.Node($0, region: 0, zone: "a") }
+        self.watch = TriggerWatch(
+            Film(.cluster, title: "", beganAtMilliseconds: 0, regions: [.init("us")], nodes: nodes)
+        )
+    }
+
+    private mutating func look(
+        _ partitions: Partition...,
+        at time: UInt64
+    ) throws -> (trigger: Moment.Trigger, events: [String]) {
+        let known: JSONValue = [
+            "id": "t1", "table": "orders", "function": "mailer", "enabled": true, "partitions": 2,
+        ]
+        let answers = partitions.enumerated().map { place, partition -> JSONValue? in
+            let triggers: JSONValue = [
+                "triggers": [known], "readers": [partition.json(place + 1)],
+            ]
+            return partition.isThere ? ["catalogVersion": 1, "triggers": triggers] : nil
+        }
+        self.census.take(answers, askedAt: time * second, heardAt: time * second)
+        let (figures, events) = self.watch.look(self.census, now: time * second)
+        return (try #require(figures.first), events.map { "\($0.kind): \($0.text)" })
+    }
+
+    @Test("the oldest change counts, and what all partitions took")
+    mutating func figures() throws {
+        let first = try self.look(Partition(taken: 1), Partition(taken: 5), at: 1).trigger
+        #expect(first.name == "orders → mailer" && first.oldest == 0 && first.taken == nil)
+        let next = try self.look(Partition(age: second, taken: 3), Partition(taken: 9), at: 2)
+        #expect(next.trigger.oldest == 1_000_000 && next.trigger.taken == 6 && next.events == [])
+    }
+
+    @Test("a partition that nobody answers for makes it unknown, not zero")
+    mutating func unknown() throws {
+        _ = try self.look(Partition(), Partition(), at: 1)
+        let half = try self.look(Partition(), Partition(isThere: false), at: 2).trigger
+        #expect(half.oldest == nil && half.taken == nil)
+        let none = try self.look(Partition(isThere: false), Partition(isThere: false), at: 3)
+        #expect(none.trigger.oldest == nil)
+        // A new leader may know of less than the last one did.
+        let back = try self.look(Partition(), Partition(), at: 4).trigger
+        #expect(back.oldest == 0 && back.taken == nil)
+    }
+
+    @Test("a failing function is told once, and once what waited is done with")
+    mutating func events() throws {
+        let stuck = Partition(age: second, failures: 2, error: "KeyError: 'price'\nmore")
+        let began = try self.look(stuck, Partition(), at: 10)
+        #expect(began.trigger.error == "KeyError: 'price' more")
+        #expect(
+            began.events == ["trigger: orders → mailer is blocked in us: KeyError: 'price' more"]
+        )
+        #expect(try self.look(stuck, Partition(), at: 11).events == [])
+        // Another node leads, and has not failed yet.
+        #expect(try self.look(Partition(isThere: false), Partition(), at: 12).events == [])
+        #expect(try self.look(Partition(age: 4 * second), Partition(), at: 13).events == [])
+        let over = try self.look(Partition(age: second, abandoned: 1), Partition(), at: 14)
+        #expect(
+            over.events == ["heal: orders → mailer resumed in us after 4.0 s; 1 change discarded"]
+        )
+        #expect(over.trigger.error == nil)
+    }
+
+    @Test("a call that failed once is no news") mutating func once() throws {
+        let failed = Partition(age: 1, failures: 1, error: "timeout")
+        let told = try self.look(failed, Partition(), at: 1)
+        #expect(told.trigger.error == nil && told.events == [])
+    }
+}
