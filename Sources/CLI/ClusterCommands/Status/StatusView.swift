@@ -1,5 +1,6 @@
 import ClusterReports
 public import CommandKit
+import ControlAPI
 public import JSON
 
 /// `atoll status` for people: nodes, tables, faults and what happened last.
