@@ -25,7 +25,7 @@ let offTheDataPath: Set = [
     "CommandKit", "Supervisor",
     "ObjectStore", "SnapshotCommands", "TopUI", "SQLShell", "DataCommands", "SimCommands",
     "Experiments", "Replays",
-    "YAML", "ControlAPI", "HTTPClient",
+    "YAML", "ControlAPI",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of

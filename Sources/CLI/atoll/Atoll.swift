@@ -32,7 +32,7 @@ import TopUI
                 CommandCatalog.all,
                 { command, console in
                     guard command.spec.name == "up" else {
-                        return try FleetCommands.run(command, console)
+                        return try SupervisorCommands.run(command, console)
                     }
                     let start = try SnapshotCommands.prepare(command, console, .stores)
                     return try UpCommand(command: start, console: console).run(.stores)

@@ -85,3 +85,11 @@ struct AlarmsCommand {
         return Int(exactly: rounded)?.description ?? rounded.description
     }
 }
+
+extension SupervisorCommands {
+    func alarms() throws(ClusterError) -> Int32 {
+        try self.show("/v1/alarms") {
+            AlarmsCommand.text($0, $1, choice: self.command.choice)
+        }
+    }
+}

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterReports
 public import CommandKit
+public import ControlAPI
 import Dashboard
 import EventLoop
 import Glibc
@@ -120,6 +121,25 @@ extension Processes {
     /// Whether any node of a region is running and reachable.
     public func mayAnswer(_ region: String) -> Bool {
         self.nodes.contains { $0.region == region && $0.answers }
+    }
+
+    /// Calls a route on every running node, and returns the responses by node index.
+    ///
+    /// The response of a node that is down or does not respond is nil.
+    public func poll<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        timeoutMilliseconds: UInt64 = 2_000
+    ) async -> [Response?] {
+        var responses = [Response?](repeating: nil, count: self.nodes.count)
+        let running = self.nodes.filter(\.answers)
+        let requests = running.map {
+            route.request(request, port: $0.port, timeoutMilliseconds: timeoutMilliseconds)
+        }
+        for (node, result) in zip(running, await self.cluster.http.gather(requests)) {
+            responses[node.index] = route.response(result)
+        }
+        return responses
     }
 
     /// Requests a page from every running node; nil for those that do not respond.

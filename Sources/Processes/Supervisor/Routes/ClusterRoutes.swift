@@ -37,15 +37,6 @@ extension Supervisor {
                 for: request
             )
         }
-        router.addUntyped(.get, "/v1/alarms") { _ in
-            self.services.alarms.list()
-        }
-        router.addUntyped(.post, "/v1/alarms/route") { request in
-            self.services.alarms.route(request.json)
-        }
-        router.addUntyped(.get, "/v1/backups") { request in
-            self.services.backups.report(request)
-        }
         router.addUntyped(.post, "/v1/shutdown") { _ in
             // The response leaves before the port closes.
             self.cluster.loop.timer(afterNanoseconds: 10_000_000) {

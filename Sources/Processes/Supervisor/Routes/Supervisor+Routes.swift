@@ -37,6 +37,7 @@ extension Supervisor {
         self.addReplicationRoutes(to: &router)
         self.addTableRoutes(to: &router)
         self.addClusterRoutes(to: &router)
+        self.addServiceRoutes(to: &router)
         self.addDashboardRoutes(to: &router)
         return router
     }

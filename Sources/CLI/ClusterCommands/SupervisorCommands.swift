@@ -5,16 +5,16 @@ import HTTP
 import JSON
 
 /// The commands that talk to a running supervisor.
-public struct FleetCommands {
-    private let command: ParsedCommand
-    private let console: Console
+public struct SupervisorCommands {
+    let command: ParsedCommand
+    let console: Console
 
     public static func run(
         _ command: ParsedCommand,
         _ console: Console
     ) throws(ClusterError) -> Int32 {
         do throws(ClusterError) {
-            return try FleetCommands(command: command, console: console).run()
+            return try SupervisorCommands(command: command, console: console).run()
         } catch {
             guard command.spec.name == "diff", command.alias == nil else { throw error }
             // A comparison that did not take place found no difference.
@@ -29,26 +29,31 @@ public struct FleetCommands {
         _ request: Request = Request(),
         text: (Response, TextStyle) -> String
     ) throws(ClusterError) -> Int32 {
-        let reply = try self.client.call(route, request)
-        if self.command.has("--json") {
-            self.console.print(reply.json)
-        } else {
-            self.console.print(text(reply.value, self.console.style))
-        }
+        let reply = try self.call(route, request)
+        let view = text(reply.value, self.console.style)
+        self.console.print(reply.json, for: self.command, or: view)
         return ExitCode.done
+    }
+
+    /// Calls a route; with `--json`, it also prints an error response.
+    func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> ControlClient.Reply<Response> {
+        switch try self.client.attempt(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        case .success(let reply): return reply
+        case .failure(let error):
+            if self.command.has("--json") { self.console.print(error.details) }
+            throw ClusterError(error.message, hint: error.hint ?? "")
+        }
     }
 
     private func run() throws(ClusterError) -> Int32 {
         let (command, console) = (self.command, self.console)
         switch command.spec.name {
         case "down": return try DownCommand.run(command, console)
-        case "status":
-            return try self.show("/v1/status") { json, style in
-                var view = StatusView(json, style)
-                view.hasPartitions = command.has("--partitions")
-                view.choice = command.choice
-                return view.text
-            }
+        case "status": return try self.status()
         case "cluster upgrade": return try UpgradeCommand.run(command, console)
         case "lag": return try self.lag()
         case "conflicts": return try self.conflicts()
@@ -61,15 +66,12 @@ public struct FleetCommands {
         case "partitions": return try self.partitions()
         case "dax": return try self.caches()
         case "dax flush": return try self.flushCaches()
-        case "route": return try self.show("/v1/route") { RouteView(json: $0, style: $1).text }
+        case "route": return try self.route()
         case "route on", "route off": return try self.switchRoute()
         case "capacity": return try self.capacity()
         case "partition split", "partition merge":
             return try ReshapeCommand(command: command, console: console, client: self.client).run()
-        case "alarms":
-            return try self.show("/v1/alarms") {
-                AlarmsCommand.text($0, $1, choice: command.choice)
-            }
+        case "alarms": return try self.alarms()
         case "alarm route":
             return try AlarmsCommand(command: command, console: console, client: self.client)
                 .route()
@@ -93,11 +95,11 @@ public struct FleetCommands {
         }
     }
 
-    private var client: ControlClient {
+    var client: ControlClient {
         get throws(ClusterError) { try ControlClient(for: self.command) }
     }
 
-    private func show(
+    func show(
         _ target: String,
         _ view: (JSONValue, TextStyle) -> String
     ) throws(ClusterError) -> Int32 {
@@ -178,18 +180,6 @@ public struct FleetCommands {
         let json = try self.client.ask("POST", "/v1/dax/flush", body)
         self.console.print(json, for: self.command, or: CacheView.flushed(json, self.console.style))
         return json.list("unconfirmed").isEmpty ? ExitCode.done : ExitCode.failed
-    }
-
-    private func switchRoute() throws(ClusterError) -> Int32 {
-        let body: JSONValue = [
-            "region": .string(self.command.positionals[0]),
-            "on": .bool(self.command.spec.name == "route on"),
-            "force": .bool(self.command.has("--force")),
-        ]
-        let json = try self.client.ask("POST", "/v1/route", body)
-        let text = RouteView(json: json, style: self.console.style).text
-        self.console.print(json, for: self.command, or: text)
-        return ExitCode.done
     }
 
     private func capacity() throws(ClusterError) -> Int32 {
