@@ -30,9 +30,9 @@ public struct Features {
     }
 
     /// A partition's own log may know before the catalog here does.
-    mutating func note(_ group: GroupReplica) {
+    mutating func note(_ group: PartitionReplica) {
         if group.isArchived { self.hasBackups = true }
         if group.hasSharedLog { self.hasStrongTables = true }
-        if group.partition?.sharedLog.survivor != nil { self.hasSurvivors = true }
+        if group.partition.sharedLog.survivor != nil { self.hasSurvivors = true }
     }
 }

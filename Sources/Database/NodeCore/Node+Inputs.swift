@@ -7,7 +7,8 @@ import RaftGroups
 
 /// What a node takes in: events of its host, messages of other nodes, and the passing of time.
 extension Node {
-    mutating func take(_ event: Event) {
+    /// Dispatches one event to the component that it concerns.
+    mutating func dispatch(_ event: Event) {
         switch event {
         case .operation(let operation, let origin): self.begin(operation, origin)
         case .message(let message, let sender):
@@ -47,7 +48,7 @@ extension Node {
                 &self.outbox
             )
         case .reshape(let reshaping): self.begin(reshaping, .hand)
-        case .survey(let partition): self.heat.survey(self.groups[partition])
+        case .survey(let partition): self.heat.survey(self.groups[partition: partition])
         case .startedTogether:
             self.turn.peers.liveness.forgoQuiet()
             for case let group? in self.groups.slots where group.campaignsFirst {
@@ -156,7 +157,7 @@ extension Node {
         }
         for case let group? in self.groups.slots {
             guard region == self.settings.region else {
-                group.linkReset(to: region, &self.turn)
+                (group as? PartitionReplica)?.linkReset(to: region, &self.turn)
                 continue
             }
             group.senderReset(node, &self.turn)
@@ -170,7 +171,7 @@ extension Node {
         let region = self.settings.layout.member(node).region
         guard region != self.settings.region else { return }
         // Changes that were on their way to a leader there may be lost with it.
-        for case let group? in self.groups.slots where group.ships(to: node) {
+        for case let group? in self.groups.partitions where group.ships(to: node) {
             group.linkReset(to: region, &self.turn)
         }
     }
@@ -211,7 +212,10 @@ extension Node {
             if self.rhythm.reconcilesMembers(now: self.turn.now) {
                 self.reconcileMembers()
                 self.sweepTombstones()
-                for case let group? in self.groups.slots { group.tendLog(&self.turn) }
+                for case let group? in self.groups.slots {
+                    (group as? PartitionReplica)?.resumeHandover(&self.turn)
+                    group.tendLog(&self.turn)
+                }
                 self.tendTransactions()
             }
             self.catalogAdvanced()

@@ -118,7 +118,7 @@ public struct Node {
         self.rounds.begin(now: now, wall: wall)
         self.outbox.begin(&effects)
         if self.catalogJumped { self.followCatalog() }
-        self.take(event)
+        self.dispatch(event)
         self.outbox.end(&effects)
     }
 

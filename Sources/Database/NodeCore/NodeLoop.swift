@@ -31,7 +31,7 @@ public struct NodeLoop: ~Copyable {
     ///
     /// - Returns: false when a stalled turn keeps events out: nothing can be promised. Clients are
     ///   to be told so; everything else comes again by itself.
-    public mutating func take(_ event: Event, now: Instant, wall: WallTime) -> Bool {
+    public mutating func offer(_ event: Event, now: Instant, wall: WallTime) -> Bool {
         if self.isStalled {
             switch event {
             // These take nothing from the disk, and do not come again.

@@ -132,7 +132,7 @@ extension Partition {
         let key = PartitionKeys.item(self.id, write.key)
         if write.isRemoval {
             store.delete(.item, key)
-            if self.isLeading { self.removals.removed(write.key, at: index) }
+            if self.isLeading { self.pending.removals.removed(write.key, at: index) }
         } else {
             store.put(.item, key, write.record.bytes)
         }
@@ -166,7 +166,7 @@ extension Partition {
         try Self.move(&self.tombstoneCount, by: -keys.count)
         for key in keys {
             store.delete(.item, PartitionKeys.item(self.id, key))
-            if self.isLeading { self.removals.removed(key, at: index) }
+            if self.isLeading { self.pending.removals.removed(key, at: index) }
         }
     }
 

@@ -123,7 +123,7 @@ extension Partition {
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(WriteError) -> Evaluated {
-        if !self.proposedMarks.isEmpty, let mark = self.proposedMarks[write.key],
+        if !self.pending.marks.isEmpty, let mark = self.pending.marks[write.key],
             self.bug != .writeIgnoresMark
         {
             throw .held(by: mark.transaction.id)
@@ -225,7 +225,7 @@ extension Partition {
     /// The log entry that may still be lost, and by which an item's collection is too large.
     func entry(behind error: WriteError, _ key: ItemKey) -> UInt64? {
         guard error == .collectionTooLarge,
-            let index = self.collections[key.partitionPrefix]?.index,
+            let index = self.pending.collections[key.partitionPrefix]?.index,
             index > self.appliedIndex
         else { return nil }
         return index
@@ -378,7 +378,7 @@ extension Partition {
             record,
             replacing: old,
             part,
-            self.proposedTotals,
+            self.pending.totals,
             clocks
         )
         command.stream?.isExpiry = isExpiry
@@ -394,7 +394,7 @@ extension Partition {
 
     /// The record itself, or nil for a deletion that leaves no tombstone.
     func kept(_ record: ItemRecord) -> ItemRecord? {
-        let leavesTombstone = self.descriptor.isGlobal || self.proposesTombstones
+        let leavesTombstone = self.descriptor.isGlobal || self.pending.keepsTombstones
         let isRemoval = record.isTombstone && (!leavesTombstone || self.bug == .tombstoneDropped)
         return isRemoval ? nil : record
     }
@@ -410,7 +410,7 @@ extension Partition {
     ) -> WriteCommand {
         let kept = self.kept(record)
         var streamed: StreamPart?
-        if !self.proposedStreams.isEmpty, let shard = self.proposedStreams.open {
+        if !self.pending.streams.isEmpty, let shard = self.pending.streams.open {
             streamed = self.streamPart(in: shard, replacing: old, by: record, clocks)
         }
         return WriteCommand(

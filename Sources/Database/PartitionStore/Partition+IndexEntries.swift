@@ -31,13 +31,13 @@ extension Partition {
         switch batch.extent {
         case .changes(let upTo):
             if self.fences.includes(upTo, of: source, batch.range) { return .duplicate }
-            if self.proposedFences.includes(upTo, of: source, batch.range) { return .underWay }
+            if self.pending.fences.includes(upTo, of: source, batch.range) { return .underWay }
             command.upTo = upTo
         case .backfill:
             // What is younger than the backfill is in; only a former leader can still send parts.
-            if self.proposedFences.includes(0, of: source, batch.range) { return .duplicate }
+            if self.pending.fences.includes(0, of: source, batch.range) { return .duplicate }
         }
-        let ahead = self.proposedFences[source]?.ahead
+        let ahead = self.pending.fences[source]?.ahead
         for change in batch.changes {
             guard change.key.count > 20 else { return .malformed }
             let key = ItemKey(trusted: change.key)

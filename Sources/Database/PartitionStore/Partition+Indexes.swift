@@ -29,7 +29,7 @@ extension Partition {
     mutating func refreshIndexKeyNames() {
         self.indexKeyNames = Self.indexKeyNames(
             self.descriptor.locals,
-            self.isLeading ? self.proposedIndexes : self.indexes
+            self.isLeading ? self.pending.indexes : self.indexes
         )
     }
 
@@ -43,7 +43,7 @@ extension Partition {
             if let given {
                 for index in given { try index.check(item) }
             } else {
-                for index in self.proposedIndexes { try index.definition.check(item) }
+                for index in self.pending.indexes { try index.definition.check(item) }
             }
             for local in self.descriptor.locals { try local.check(item) }
         } catch {
@@ -90,7 +90,7 @@ extension Partition {
         _ prefix: [UInt8],
         _ store: any Store
     ) throws(StoreError) -> UInt64 {
-        if let pending = self.collections[prefix]?.value { return pending }
+        if let pending = self.pending.collections[prefix]?.value { return pending }
         let key = PartitionKeys.collection(self.id, prefix)
         guard let value = try store.get(.index, key) else { return 0 }
         var reader = ByteReader(value)
@@ -112,7 +112,7 @@ extension Partition {
             guard units > 0 else { continue }
             found.append(IndexUnits(index: local.name, isLocal: true, units: units))
         }
-        for index in self.proposedIndexes {
+        for index in self.pending.indexes {
             let definition = index.definition
             var entry: ItemKey?
             if let new { entry = definition.globalKey(of: new.item, at: key) }
@@ -204,8 +204,8 @@ extension Partition {
         )
         self.indexes.append(started)
         self.dirty.insert(.indexes)
-        if !self.proposedIndexes.contains(where: { $0.id == id }) {
-            self.proposedIndexes.append(started)
+        if !self.pending.indexes.contains(where: { $0.id == id }) {
+            self.pending.indexes.append(started)
         }
         self.refreshIndexKeyNames()
     }
@@ -219,7 +219,7 @@ extension Partition {
 
     mutating func dropIndex(_ id: TableID) {
         self.indexes.removeAll { $0.id == id }
-        self.proposedIndexes.removeAll { $0.id == id }
+        self.pending.indexes.removeAll { $0.id == id }
         self.dirty.insert(.indexes)
         self.refreshIndexKeyNames()
     }
@@ -249,7 +249,7 @@ extension Partition {
     }
 
     /// Whether the index is kept up, or is about to be.
-    public func maintains(_ id: TableID) -> Bool { self.proposedIndexes.contains { $0.id == id } }
+    public func maintains(_ id: TableID) -> Bool { self.pending.indexes.contains { $0.id == id } }
 
     /// Whether each index that is kept up has a stream.
     public func isKeptUp(_ hasStream: (TableID) -> Bool) -> Bool {

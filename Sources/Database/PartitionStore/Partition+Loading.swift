@@ -17,7 +17,7 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
-        guard self.proposedTotals.changes == 0 || self.bug == .lateLoadOverwrites else {
+        guard self.pending.totals.changes == 0 || self.bug == .lateLoadOverwrites else {
             return nil
         }
         var winners: [RemoteCommand.Winner] = []

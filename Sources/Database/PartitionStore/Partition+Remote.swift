@@ -62,7 +62,7 @@ extension Partition {
         var ordinal: UInt64 = 0
         switch batch.extent {
         case .following(let previous, let upTo):
-            let verdict = self.proposedInbound.verdict(
+            let verdict = self.pending.inbound.verdict(
                 source: batch.source,
                 epoch: batch.epoch,
                 previous: previous,
@@ -113,7 +113,7 @@ extension Partition {
 
     /// The key of the first change of a batch that is this partition's and not yet decided.
     public func firstUndecided(of batch: ChangeBatch) -> ItemKey? {
-        let decided = self.proposedInbound[batch.source, batch.epoch]
+        let decided = self.pending.inbound[batch.source, batch.epoch]
         return batch.changes.first {
             $0.key.count >= ItemKey.bytesMin && self.range.contains($0.key)
                 && decided?.includes($0.ordinal, of: $0.key) != true
@@ -128,7 +128,7 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.extent.isBackfill ? nil : self.proposedInbound[batch.source, batch.epoch]
+            batch.extent.isBackfill ? nil : self.pending.inbound[batch.source, batch.epoch]
         for (place, change) in batch.changes.enumerated() {
             guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
                 return false
@@ -229,7 +229,7 @@ extension Partition {
             store
         )
         var streamed: StreamPart?
-        if let shard = self.proposedStreams.open, self.bug != .streamMissesRemote {
+        if let shard = self.pending.streams.open, self.bug != .streamMissesRemote {
             streamed = self.streamPart(in: shard, replacing: stored, by: record, decision.clocks)
         }
         decision.win(key, record, over: stored, part, streamed)

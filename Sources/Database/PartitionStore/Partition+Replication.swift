@@ -213,7 +213,7 @@ extension Partition {
     /// The command from which on deletions leave tombstones; nil when it is in the log, or about to
     /// be.
     public var tombstoneProposal: Proposal? {
-        guard !self.proposesTombstones else { return nil }
+        guard !self.pending.keepsTombstones else { return nil }
         return Proposal(payload: Command.tombstonesKept.encoded, keepsTombstones: true)
     }
 
@@ -238,7 +238,7 @@ extension Partition {
         precondition(self.isLeading, "only a leader decides")
         var keys: [ItemKey] = []
         let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
-            if record.isTombstone, record.stamp.time < before, self.overlay[key] == nil {
+            if record.isTombstone, record.stamp.time < before, self.pending.items[key] == nil {
                 keys.append(key)
             }
             return true

@@ -65,30 +65,12 @@ extension Partition {
     /// What does not hold of what is in memory, in words; cheap enough to ask after each step.
     public func checkInvariants() -> [String] {
         var broken = BrokenInvariants()
-        broken.add(self.overlay.checkInvariants(), of: "overlay")
+        self.pending.checkInvariants(against: self, &broken)
         broken.expect(
             self.settled.index <= self.appliedIndex,
             "the store shows what is not applied"
         )
         broken.expect(self.settled.totals <= self.totals, "the store counts what is not applied")
-        if self.isLeading {
-            broken.expect(self.totals <= self.proposedTotals, "more is applied than was proposed")
-            if let first = self.overlay.first, self.appliedThisTurn.isEmpty {
-                broken.expect(first > self.appliedIndex, "the overlay keeps what the store shows")
-            }
-            for entry in self.inbound.entries {
-                // One of many that are succeeded is forgotten here first.
-                let proposed = self.proposedInbound[entry.source, entry.epoch]?.ordinal
-                guard let proposed else {
-                    let isFull = self.inbound.entries.count >= InboundCursors.epochsMax
-                    broken.expect(isFull, "changes of a stream that nobody proposed came in")
-                    continue
-                }
-                broken.expect(entry.ordinal <= proposed, "changes that nobody proposed came in")
-            }
-        } else {
-            broken.expect(self.overlay.isEmpty, "an overlay without leadership")
-        }
         broken.expect(
             self.ledger.concurrent + self.ledger.skewInversions == self.ledger.entries,
             "the ledger's counts"
@@ -146,7 +128,8 @@ extension Partition {
         }
         if recount.digest != self.digest { wrong.append("digest") }
         wrong += try self.localIndexViolations(store)
-        if self.appliedThisTurn.isEmpty, let index = self.overlay.first, index <= self.appliedIndex
+        if self.appliedThisTurn.isEmpty, let index = self.pending.items.first,
+            index <= self.appliedIndex
         {
             wrong.append("overlay keeps what the store shows")
         }

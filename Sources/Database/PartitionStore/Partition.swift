@@ -94,27 +94,9 @@ public struct Partition: Sendable {
     /// Present in partitions that keep a history's apply records.
     var recorder: ApplyRecorder?
 
-    // A leader's view of what is not applied, or not visible in the store yet.
     public internal(set) var isLeading = false
-    var overlay = Overlay<ItemKey, ItemRecord>()
-    public internal(set) var proposedTotals = ChangeTotals()
-    var proposesTombstones = false
-    var proposedInbound = InboundCursors()
-    var proposedIndexes: [MaintainedIndex] = []
-    var proposedFences = IndexFences()
-    var proposedMarks = Marks()
-    var proposedStreams = StreamShards()
-    var proposedStreamedAt = WallTime(nanoseconds: 0)
-    public internal(set) var proposedStage = Stage.open
-    public internal(set) var proposedHandover: Handover?
-    var proposedPortions: [Portion] = []
-    public internal(set) var proposedArchiving = Archiving()
-    var tokenClaims = TokenClaims()
-    var removals = Removals()
-    /// Sizes of item collections, by the partition key's prefix.
-    var collections = Overlay<[UInt8], UInt64>()
-    /// Records about transactions.
-    var notes = Overlay<[UInt8], [UInt8]>()
+    /// The state that the leader evaluates against: applied state plus its proposals.
+    public internal(set) var pending = PendingState()
     /// The attributes that key any index.
     var indexKeyNames: [[UInt8]] = []
     /// Writes of tables without indexes do nothing for them.
@@ -167,76 +149,25 @@ public struct Partition: Sendable {
 
     /// The replica leads: it decides from now on.
     public mutating func becameLeader() {
-        self.forgetProposed()
         self.isLeading = true
-        self.proposeFromApplied()
+        self.pending.discard()
+        self.pending.rebase(on: self)
         self.refreshIndexKeyNames()
-        for (index, payload) in self.appliedThisTurn { self.cover(payload, at: index) }
-    }
-
-    /// Nothing is proposed that is not applied.
-    mutating func proposeFromApplied() {
-        self.proposedStage = self.stage
-        self.proposedHandover = self.handover
-        self.proposedPortions = self.portions
-        self.proposedArchiving = self.archiving
-        self.proposedTotals = self.totals
-        self.proposesTombstones = self.keepsTombstones
-        self.proposedInbound = self.inbound
-        self.proposedIndexes = self.indexes
-        self.proposedFences = self.fences
-        self.proposedMarks = self.marks
-        self.proposedStreams =
-            self.bug == .streamForgottenByLeader && !self.streams.isEmpty
-            ? .unopened : self.streams
-        self.proposedStreamedAt = self.streamed.at
-        self.removals = Removals(leadingSince: self.appliedIndex)
+        for (index, payload) in self.appliedThisTurn { self.pending.cover(payload, at: index) }
     }
 
     /// The replica leads no more: what it proposed may be lost.
     public mutating func resignedLeadership() {
-        self.forgetProposed()
         self.isLeading = false
-        self.proposedMarks = Marks()
-    }
-
-    private mutating func forgetProposed() {
-        self.overlay.removeAll()
-        self.collections.removeAll()
-        self.notes.removeAll()
-        self.tokenClaims = TokenClaims()
+        self.pending.discard()
     }
 
     /// What an evaluation returned has been appended to the log.
     public mutating func proposed(_ proposal: Proposal, at index: UInt64) {
         precondition(self.isLeading, "only a leader proposes")
-        for change in proposal.changes { self.overlay.insert(change.key, change.record, at: index) }
-        if let totals = proposal.totals { self.proposedTotals = totals }
-        if proposal.keepsTombstones { self.proposesTombstones = true }
-        if let moved = proposal.inbound { self.proposedInbound.advance(to: moved) }
-        if let fence = proposal.fence { self.proposedFences.advance(to: fence) }
-        if let command = proposal.handover { self.proposed(command, at: index) }
-        if let portion = proposal.inherited { self.proposedPortions.advance(to: portion) }
-        if let command = proposal.archive { self.proposedArchiving.follow(command, at: index) }
-        if let started = proposal.startedIndex {
-            self.proposedIndexes.append(started)
+        self.pending.record(proposal, at: index, streamedBytes: self.streamed.bytes)
+        if proposal.startedIndex != nil || proposal.droppedIndex != nil {
             self.refreshIndexKeyNames()
-        }
-        if let dropped = proposal.droppedIndex {
-            self.proposedIndexes.removeAll { $0.id == dropped }
-            self.refreshIndexKeyNames()
-        }
-        if let at = proposal.streamedAt { self.proposedStreamedAt = at }
-        if let command = proposal.streams {
-            // What is under way is not counted yet; sizes only decide when shards give way.
-            self.proposedStreams.follow(command, at: index, bytes: self.streamed.bytes)
-        }
-        for collection in proposal.collections {
-            self.collections.insert(collection.prefix, collection.bytes, at: index)
-        }
-        if let command = proposal.transaction {
-            self.proposedMarks.follow(command)
-            self.cover(command.notes, at: index)
         }
     }
 
@@ -244,9 +175,7 @@ public struct Partition: Sendable {
     public mutating func turnCommitted() {
         self.appliedThisTurn.clear()
         self.recorder?.turnCommitted()
-        self.overlay.settle(through: self.appliedIndex)
-        self.collections.settle(through: self.appliedIndex)
-        self.notes.settle(through: self.appliedIndex)
+        self.pending.settle(through: self.appliedIndex)
         self.settled = ReplicationCursor(index: self.appliedIndex, totals: self.totals)
         self.showsTombstones = self.keepsTombstones
     }
@@ -256,56 +185,10 @@ public struct Partition: Sendable {
         _ key: ItemKey,
         _ store: any Store
     ) throws(StoreError) -> (record: ItemRecord?, dependsOn: UInt64?) {
-        if let entry = self.overlay[key] {
+        if let entry = self.pending.items[key] {
             return (entry.value, entry.index > self.appliedIndex ? entry.index : nil)
         }
         return (try self.storedRecord(key, store), nil)
-    }
-
-    private mutating func cover(_ payload: [UInt8], at index: UInt64) {
-        guard let command = try? Command(payload) else {
-            preconditionFailure("a command that was applied can be read again")
-        }
-        switch command {
-        case .write(let write): self.cover(write, at: index)
-        case .transaction(let command):
-            for write in command.writes { self.cover(write, at: index) }
-            self.cover(command.notes, at: index)
-        case .remoteBatch(let batch):
-            for winner in batch.winners {
-                self.overlay.insert(winner.key, winner.record, at: index)
-                self.cover(winner.key, winner.index, at: index)
-            }
-        case .tombstonesCollected(let keys):
-            for key in keys { self.overlay.insert(key, nil, at: index) }
-        case .indexBatch(let command):
-            for entry in command.entries {
-                self.overlay.insert(entry.key, entry.record, at: index)
-            }
-        case .inherited(let command):
-            for entry in command.entries {
-                self.overlay.insert(entry.key, entry.record, at: index)
-                self.cover(entry.key, entry.index, at: index)
-            }
-            self.cover(command.tokens.notes, at: index)
-        case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
-            .indexDropped, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
-            break
-        }
-    }
-
-    private mutating func cover(_ write: WriteCommand, at index: UInt64) {
-        self.overlay.insert(write.key, write.isRemoval ? nil : write.record, at: index)
-        self.cover(write.key, write.index, at: index)
-    }
-
-    private mutating func cover(_ notes: [TransactionCommand.Note], at index: UInt64) {
-        for note in notes { self.notes.insert(note.key, note.value, at: index) }
-    }
-
-    private mutating func cover(_ key: ItemKey, _ part: IndexPart?, at index: UInt64) {
-        guard let bytes = part?.collection else { return }
-        self.collections.insert(key.partitionPrefix, bytes, at: index)
     }
 }
 

@@ -1,6 +1,4 @@
-import GlobalConsensus
 import GlobalReplication
-import PartitionStore
 public import Primitives
 public import Raft
 
@@ -115,8 +113,7 @@ extension GroupReplica {
 
     /// Hands leadership over; refused while another hand-over is under way.
     public func handOver(to peer: ReplicaID, _ turn: inout Turn) {
-        // Of what waits for other regions the successor could tell nobody.
-        if let seat = self.seat, seat.voter.waitingCount > 0 { return seat.successor = peer }
+        if self.postponesTransfer(to: peer) { return }
         self.step(&turn) { raft, _, effects in
             _ = try? raft.transferLeadership(to: peer, into: &effects)
         }
@@ -154,16 +151,6 @@ extension GroupReplica {
         return promised >= members.majority
     }
 
-    /// Whether it may answer a read that has to show the latest.
-    public func answersStrongly(_ peers: Peers, now: Instant) -> Bool {
-        if self.raft.bug == .readAfterDemotion, self.hasLed { return true }
-        // Reads go to the store, which shows what former leaders committed only after the turn.
-        if let shown = self.partition?.settled.index, shown < self.raft.readyAt?.value ?? 0 {
-            return false
-        }
-        return self.leadsAlone(peers, now: now)
-    }
-
     // MARK: The end of a turn
 
     /// The first part of the end of a turn: what consensus has to say, and what is committed.
@@ -182,15 +169,9 @@ extension GroupReplica {
         return true
     }
 
-    /// Whether other regions, indexes or an archive take in what is committed here.
-    public var hasFollowers: Bool {
-        !self.feed.regions.isEmpty || self.partition?.indexes.isEmpty == false
-            || self.feed.archive != nil
-    }
-
     /// The last part: what must be committed with the turn, and what the next one has to do.
     public func endFlush(_ turn: inout Turn) {
-        self.partition?.persistMeta(into: turn.store)
+        self.persist(&turn)
         let applied = self.raft.appliedIndex
         if applied > self.recordedThrough {
             self.stored.applied(through: applied)
@@ -207,11 +188,6 @@ extension GroupReplica {
         if let failure = self.stored.log.failure { turn.failure = failure }
     }
 
-    public func turnCommitted() {
-        self.partition?.turnCommitted()
-        if !self.showsInheritance { self.showsInheritance = self.partition?.stage != .inheriting }
-    }
-
     /// How many entries are kept for followers that fall behind: some may be large.
     private func retained(_ settings: GroupSettings) -> UInt64 {
         min(settings.logRetained, GroupLimits.logRetainedBytes / UInt64(max(1, self.entryBytes)))
@@ -220,8 +196,7 @@ extension GroupReplica {
     /// Drops the part of the log that no follower, no reader and no restart needs.
     private func compactIfLong(_ settings: GroupSettings) {
         let applied = self.raft.appliedIndex.value
-        // A log that has ended is only what its shards need.
-        let retained = self.isSealed || self.kin.isDischarged ? 0 : self.retained(settings)
+        let retained = self.isLogClosed ? 0 : self.retained(settings)
         guard applied >= self.compactAt || retained == 0 else { return }
         let through = self.expendable(retained, settings)
         self.compactAt = applied + retained / 4
@@ -239,18 +214,11 @@ extension GroupReplica {
         for refill in self.refills where settings.bug != .logCutUnderSnapshot {
             through = min(through, refill.applied.value)
         }
-        if let partition = self.partition, settings.bug != .logDroppedBeforeCursor,
-            let needed = self.feed.retainedFrom(partition, self.regionsToFeed, self.kin)
-        {
-            through = min(through, needed)
-        }
-        return self.id == .catalog ? min(through, self.savedThrough) : through
+        return min(through, self.compactionLimit(settings) ?? through)
     }
 
     /// What readers held back may go once they are further, also where nothing is written any more.
     public func tendLog(_ turn: inout Turn) {
-        // The log may have refused the entry that ends a hand-over.
-        if self.partition?.handover?.isEmptied == false { self.openHandover(&turn) }
         if !self.refills.isEmpty {
             self.endRefills(retained: self.retained(turn.settings), now: turn.now)
         }
@@ -323,8 +291,7 @@ extension GroupReplica {
             self.followedTerm = term
             turn.peers.liveness.followed(leader.node, now: turn.now)
         }
-        self.feed.close()
-        self.partition?.resignedLeadership()
+        self.stepDown()
         turn.ask(.follows)
         // Whether these commit, nobody here can tell.
         self.loseWaiters(&turn)

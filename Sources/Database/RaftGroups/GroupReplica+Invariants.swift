@@ -13,18 +13,8 @@ extension GroupReplica {
         let applied = self.raft.appliedIndex
         if self.raft.isLeader {
             broken.expect(self.incoming == nil, "a leader is given a snapshot")
-            broken.expect(
-                self.feed.regions.isEmpty || self.partition?.isLeading == true,
-                "replicators before all is applied that former leaders recorded"
-            )
         } else {
             broken.expect(self.waiters.isEmpty, "\(self.waiters.count) wait without a leader")
-            broken.expect(!self.feed.isFollowed, "readers without leadership")
-            broken.expect(self.partition?.isLeading != true, "decisions without leadership")
-        }
-        if let seat = self.seat {
-            broken.expect(self.raft.isLeader, "a voter without leadership")
-            broken.add(seat.voter.checkInvariants(), of: "shared log")
         }
         var previous = applied
         for waiter in self.waiters {
@@ -32,75 +22,12 @@ extension GroupReplica {
             broken.expect(waiter.index <= self.logEnds.last.index, "waiting for what is not logged")
             previous = waiter.index
         }
-        if self.incoming == nil, turn.failure == nil {
-            let base = self.logEnds.base.index
-            // A snapshot of the log's beginning may be all that there is.
-            self.checkItems(applied > base ? applied : nil, turn.settings, &broken)
-        }
-        self.checkReaders(applied.value, &broken)
+        (self as? PartitionReplica)?.checkPartition(turn, &broken)
         return broken.list
     }
 
     // Through a reference to their place, because what a class holds is copied first to be asked.
     private static func violations(_ raft: inout Replica) -> [String] { raft.checkInvariants() }
-
-    private func checkItems(
-        _ applied: LogIndex?,
-        _ settings: GroupSettings,
-        _ broken: inout BrokenInvariants
-    ) {
-        func violations(_ partition: inout Partition?) -> [String]? { partition?.checkInvariants() }
-        guard let violations = violations(&self.partition) else { return }
-        broken.add(violations, of: "items")
-        if settings.stampsAreHybrid {
-            broken.expect(
-                self.partition?.ledger.skewInversions == 0,
-                "a write lost to what its writer had seen"
-            )
-        }
-        if let applied, let items = self.partition?.appliedIndex {
-            broken.expect(
-                items == applied.value,
-                "items as of \(items), consensus as of \(applied.value)"
-            )
-        }
-    }
-
-    private func checkReaders(_ applied: UInt64, _ broken: inout BrokenInvariants) {
-        broken.add(self.feed.checkInvariants(applied: applied), of: "feed")
-        for index in self.feed.indexes {
-            broken.add(index.checkInvariants(applied: applied), of: "index \(index.id.number)")
-        }
-        guard !self.feed.regions.isEmpty else { return }
-        let base = self.logEnds.base.index.value
-        for reader in self.feed.regions {
-            var found = BrokenInvariants()
-            found.add(reader.stream.checkInvariants(), of: "stream")
-            found.add(reader.backlog.checkInvariants(), of: "backlog")
-            found.expect(
-                reader.stream.read.index <= applied,
-                "entry \(reader.stream.read.index) is read, \(applied) applied"
-            )
-            found.expect(
-                reader.backfill?.underWay == nil || self.partition?.keepsTombstones == true,
-                "items are on their way, and deletions leave no trace"
-            )
-            if reader.backfill == nil {
-                found.expect(
-                    reader.stream.acknowledged.index >= base,
-                    "the log begins at \(base), behind the cursor at "
-                        + "\(reader.stream.acknowledged.index)"
-                )
-            }
-            if let totals = self.partition?.totals {
-                found.expect(
-                    reader.backlog.committed >= totals,
-                    "changes are missing in the backlog"
-                )
-            }
-            broken.add(found.list, of: "to region \(reader.region.rank)")
-        }
-    }
 
     // MARK: The disk
 
@@ -120,7 +47,7 @@ extension GroupReplica {
         guard self.stored.log.failure == nil else { return [] }
         broken.add(violations, of: "durable log")
         self.checkVote(&broken)
-        if let partition = self.partition,
+        if let partition = (self as? PartitionReplica)?.partition,
             !turn.schedule.committing.contains(where: { $0 === self })
         {
             do throws(StoreError) {
@@ -170,5 +97,73 @@ extension GroupReplica {
             stored.votedFor == self.raft.votedFor,
             "the vote of term \(term.value) is not on disk"
         )
+    }
+}
+
+extension PartitionReplica {
+    fileprivate func checkPartition(_ turn: Turn, _ broken: inout BrokenInvariants) {
+        if self.raft.isLeader {
+            broken.expect(
+                self.feed.regions.isEmpty || self.partition.isLeading,
+                "replicators before all is applied that former leaders recorded"
+            )
+        } else {
+            broken.expect(!self.feed.isFollowed, "readers without leadership")
+            broken.expect(!self.partition.isLeading, "decisions without leadership")
+        }
+        if let seat = self.seat {
+            broken.expect(self.raft.isLeader, "a voter without leadership")
+            broken.add(seat.voter.checkInvariants(), of: "shared log")
+        }
+        if self.incoming == nil, turn.failure == nil { self.checkItems(turn.settings, &broken) }
+        self.checkReaders(self.raft.appliedIndex.value, &broken)
+    }
+
+    private func checkItems(_ settings: GroupSettings, _ broken: inout BrokenInvariants) {
+        func violations(_ partition: inout Partition) -> [String] { partition.checkInvariants() }
+        broken.add(violations(&self.partition), of: "items")
+        broken.expect(
+            !settings.stampsAreHybrid || self.partition.ledger.skewInversions == 0,
+            "a write lost to what its writer had seen"
+        )
+        let (items, applied) = (self.partition.appliedIndex, self.raft.appliedIndex)
+        // A snapshot of the log's beginning may be all that there is.
+        guard applied > self.logEnds.base.index else { return }
+        broken.expect(
+            items == applied.value,
+            "items as of \(items), consensus as of \(applied.value)"
+        )
+    }
+
+    private func checkReaders(_ applied: UInt64, _ broken: inout BrokenInvariants) {
+        broken.add(self.feed.checkInvariants(applied: applied), of: "feed")
+        for index in self.feed.indexes {
+            broken.add(index.checkInvariants(applied: applied), of: "index \(index.id.number)")
+        }
+        guard !self.feed.regions.isEmpty else { return }
+        let base = self.logEnds.base.index.value
+        for reader in self.feed.regions {
+            var found = BrokenInvariants()
+            found.add(reader.stream.checkInvariants(), of: "stream")
+            found.add(reader.backlog.checkInvariants(), of: "backlog")
+            found.expect(
+                reader.stream.read.index <= applied,
+                "entry \(reader.stream.read.index) is read, \(applied) applied"
+            )
+            found.expect(
+                reader.backfill?.underWay == nil || self.partition.keepsTombstones,
+                "items are on their way, and deletions leave no trace"
+            )
+            if reader.backfill == nil {
+                found.expect(
+                    reader.stream.acknowledged.index >= base,
+                    "the log begins at \(base), behind the cursor at "
+                        + "\(reader.stream.acknowledged.index)"
+                )
+            }
+            let isComplete = reader.backlog.committed >= self.partition.totals
+            found.expect(isComplete, "changes are missing in the backlog")
+            broken.add(found.list, of: "to region \(reader.region.rank)")
+        }
     }
 }

@@ -1,4 +1,3 @@
-import PartitionStore
 public import Primitives
 public import Raft
 
@@ -12,8 +11,6 @@ extension GroupReplica {
     /// Whom to ask; itself while it leads.
     public var leader: ReplicaID? { self.raft.leader }
     public var isLeader: Bool { self.raft.isLeader }
-    /// What would be proposed has to wait for the next leader.
-    public var isHandingOver: Bool { self.raft.isHandingOver || self.seat?.successor != nil }
     public var isVoter: Bool { self.members.voters.contains(self.replica) }
     public var committed: LogIndex { self.raft.commitIndex }
     public var applied: LogIndex { self.raft.appliedIndex }
@@ -31,17 +28,6 @@ extension GroupReplica {
     public var answersReads: Bool {
         let isEarly = self.raft.bug == .readWhileFilled && !self.members.voters.isEmpty
         return (self.raft.isVoter || isEarly) && !self.isInstalling
-    }
-
-    /// Whether its items are those of their keys: not yet in an heir, no more in a closed parent.
-    public var holdsKeys: Bool {
-        self.partition?.stage == .open && self.showsInheritance
-    }
-
-    /// Whether it leads a partition that takes writes.
-    public var takesWrites: Bool {
-        let stage = self.partition?.proposedStage
-        return self.serves && (stage == .open || stage == .closed && self.raft.bug == .parentOwnsOn)
     }
 
     /// It leads and has applied all that its predecessors did.

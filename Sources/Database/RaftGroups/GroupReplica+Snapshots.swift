@@ -159,22 +159,4 @@ extension GroupReplica {
         self.followedTerm = former.followedTerm
         self.installs = former.installs &+ 1
     }
-
-    // MARK: The catalog
-
-    /// What the store holds of the catalog's state reaches so far.
-    public func restored(savedThrough index: LogIndex) { self.savedThrough = index.value }
-
-    /// Whether so much was applied since the last time that it is worth while.
-    public var wantsSaving: Bool { self.unsavedCount >= 64 }
-
-    /// Writes the catalog's whole state, so that a restart replays only what came after it.
-    public func save(_ state: [UInt8], through index: LogIndex) {
-        self.savedThrough = index.value
-        self.unsavedCount = 0
-        var writer = ByteWriter(reserving: state.count + 16)
-        writer.u64(index.value)
-        writer.block(state)
-        self.stored.saveState(writer.bytes)
-    }
 }

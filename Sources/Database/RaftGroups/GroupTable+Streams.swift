@@ -20,7 +20,7 @@ extension GroupTable {
     public func keepStreams(bytesMax: UInt64, _ turn: inout Turn) {
         var growing = 0
         var ended: [UInt64] = []
-        for case let group? in self.slots {
+        for case let group? in self.partitions {
             guard let last = group.shards.last else { continue }
             if last.end == nil { growing += 1 } else { ended.append(group.shardBytes) }
         }
@@ -30,12 +30,14 @@ extension GroupTable {
             ended: ended
         )
         // Also where there is none yet: the first one may have found no room in the log.
-        for case let group? in self.slots { group.openStreams(&turn) }
+        for case let group? in self.partitions { group.openStreams(&turn) }
     }
 
     /// An operator wants the next shards now; those that have given way already stay as they are.
     public func rollShards(_ shards: [OpenShard], _ turn: inout Turn) {
-        for shard in shards { self[shard.partition]?.openStreams(rolls: shard.start, &turn) }
+        for shard in shards {
+            self[partition: shard.partition]?.openStreams(rolls: shard.start, &turn)
+        }
     }
 }
 

@@ -4,6 +4,8 @@ public import Primitives
 public struct GroupTable {
     /// In slot order, so that the same inputs give the same effects.
     public private(set) var slots: [GroupReplica?] = []
+    /// The same slots, with nil for every replica that is not a partition's.
+    public private(set) var partitions: [PartitionReplica?] = []
     private var slotByGroup: [PartitionID: Int] = [:]
     private var freeSlots = 0
 
@@ -12,6 +14,12 @@ public struct GroupTable {
     public subscript(id: PartitionID) -> GroupReplica? {
         self.slotByGroup[id].flatMap { self.slots[$0] }
     }
+
+    public subscript(partition id: PartitionID) -> PartitionReplica? {
+        self.slotByGroup[id].flatMap { self.partitions[$0] }
+    }
+
+    public var catalog: CatalogReplica? { self[.catalog] as? CatalogReplica }
 
     public mutating func insert(_ group: GroupReplica, _ turn: inout Turn) {
         precondition(self.slotByGroup[group.id] == nil, "a group has one replica on a node")
@@ -23,7 +31,9 @@ public struct GroupTable {
         } else {
             slot = self.slots.count
             self.slots.append(group)
+            self.partitions.append(nil)
         }
+        self.partitions[slot] = group as? PartitionReplica
         self.slotByGroup[group.id] = slot
         group.slot = slot
         group.isHosted = true
@@ -35,6 +45,7 @@ public struct GroupTable {
         guard let slot = self.slotByGroup.removeValue(forKey: id), let group = self.slots[slot]
         else { return nil }
         self.slots[slot] = nil
+        self.partitions[slot] = nil
         self.freeSlots += 1
         group.isHosted = false
         return group

@@ -126,25 +126,25 @@ public enum GroupOutput {
     /// for what rested on a read, and left nothing in the log.
     case lost(Ticket, wasRead: Bool)
     /// Entries of the catalog to apply, and to confirm by ``GroupReplica/applied(through:_:)``.
-    case apply([CatalogEntry])
+    case apply([CatalogEntry], CatalogReplica)
     /// The replica leads and has applied all that its predecessors did.
-    case ready
+    case ready(PartitionReplica)
     /// The replica follows, whatever it did before.
     case follows
     /// A peer lacks what the log no longer holds.
     case snapshotNeeded(to: ReplicaID)
     /// Changes for another region.
-    case ship(Shipment)
+    case ship(Shipment, PartitionReplica)
     /// For the voter of a strong table's partition in another region.
-    indirect case vote(QuorumMessage, to: NodeID)
+    indirect case vote(QuorumMessage, to: NodeID, PartitionReplica)
     /// What was submitted to the shared log is not applied here.
     case rejected(Ticket, Rejection)
     /// Part of a batch for another partition of the region.
-    case feed(FeedOrigin, FeedBatch, PartitionID)
+    case feed(FeedOrigin, FeedBatch, PartitionID, PartitionReplica)
     /// A block for the vault.
     indirect case archive(ArchiveWrite)
     /// The partition has come a step further with its heirs.
-    case progressed
+    case progressed(PartitionReplica)
 }
 
 /// Names what a node answers once a log entry is applied.

@@ -367,7 +367,7 @@ public final class NodeHost {
 
     private func take(_ event: Event, now: Instant) {
         self.tracer?.take(event, at: now.nanoseconds)
-        let isTaken = self.turns.take(event, now: now, wall: self.wallClock.now(now.nanoseconds))
+        let isTaken = self.turns.offer(event, now: now, wall: self.wallClock.now(now.nanoseconds))
         guard !isTaken, case .operation(_, .client(let id)) = event else { return }
         self.front.answer(id, .failure(.internalServer))
     }

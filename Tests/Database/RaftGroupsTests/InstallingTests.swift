@@ -28,7 +28,8 @@ private struct Follower {
         )
         let members = Configuration(voters: [Self.own, Self.leader, Self.other])
         let stored = StoredGroup(.catalog, storage)
-        self.group = GroupReplica(founding: stored, Self.own, members, home: nil, nil, &self.turn)
+        self.group = CatalogReplica(stored, Self.own, .fresh(members), &self.turn)
+        self.group.found(with: members)
     }
 
     /// The leader's next entry, which is not committed yet.

@@ -12,7 +12,7 @@ private struct Loner {
     static let own = ReplicaID(node: NodeID(0), incarnation: 1)
     static let schema = KeySchema(partitionKey: KeyAttribute(name: [0x70], type: .string))
 
-    let group: GroupReplica
+    let group: PartitionReplica
     var turn: Turn
 
     init() throws {
@@ -32,14 +32,15 @@ private struct Loner {
             schema: Self.schema,
             isGlobal: false
         )
-        self.group = GroupReplica(
-            founding: StoredGroup(id, storage),
+        let members = Configuration(voters: [Self.own])
+        self.group = PartitionReplica(
+            StoredGroup(id, storage),
             Self.own,
-            Configuration(voters: [Self.own]),
-            home: descriptor.id,
+            .fresh(members),
             Partition(id: id, descriptor: descriptor, range: .whole, region: region),
             &self.turn
         )
+        self.group.found(with: members)
         var readers = Readership()
         readers.stream = .init(StreamID(WallTime(nanoseconds: 1)), .new)
         self.group.expect(readers)

@@ -36,19 +36,19 @@ enum ArchiveDesk {
     ) {
         switch event {
         case .written(let partition, let sequence, let failure):
-            groups[partition]?.archived(sequence, failure: failure, &turn)
+            groups[partition: partition]?.archived(sequence, failure: failure, &turn)
         case .wanted(let archive, let moment):
             guard let table = self.table(of: archive, catalog) else { return }
             // A moment that is to come would have the watermark raised all the time until then.
             let wanted = min(moment, turn.clocks.exact)
             for partition in catalog.groups(of: table) {
-                groups[partition.id]?.tendArchive(wanted: wanted, &turn)
+                groups[partition: partition.id]?.tendArchive(wanted: wanted, &turn)
             }
         }
     }
 
     static func tick(_ groups: GroupTable, _ turn: inout Turn) {
-        for case let group? in groups.slots where group.isArchived { group.tendArchive(&turn) }
+        for case let group? in groups.partitions where group.isArchived { group.tendArchive(&turn) }
     }
 
     /// What the catalog's leader waits for, of tables that are loaded or deleted.
@@ -66,7 +66,8 @@ enum ArchiveDesk {
         {
             let table = catalog.tables[position]
             for partition in catalog.writers(of: table.id) {
-                guard let group = groups[partition.id], group.leadsAlone(turn.peers, now: turn.now)
+                guard let group = groups[partition: partition.id],
+                    group.leadsAlone(turn.peers, now: turn.now)
                 else { continue }
                 let isLoaded = table.options.load != nil
                 let isDone =
@@ -89,10 +90,10 @@ enum ArchiveDesk {
         guard let table = self.table(of: archive, catalog) else { return nil }
         var report = ArchiveReport(partitions: catalog.partitions(of: table).map(\.id))
         for partition in catalog.groups(of: table) {
-            guard let group = groups[partition.id], !group.isInstalling,
-                let archiving = group.partition?.archiving, archiving.id == archive
+            guard let group = groups[partition: partition.id], !group.isInstalling,
+                group.partition.archiving.id == archive
             else { continue }
-            if group.holdsKeys { report.held[group.id] = archiving.watermark }
+            if group.holdsKeys { report.held[group.id] = group.partition.archiving.watermark }
             report.failure = report.failure ?? group.archiveFailure
             if group.archiveLacksQuorum { report.lacksQuorum = true }
         }

@@ -15,7 +15,7 @@ extension Gate {
     mutating func read(
         _ keys: [[UInt8]],
         isConsistent: Bool,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkResult {
@@ -48,7 +48,7 @@ extension Gate {
     mutating func page(
         _ range: ScanRange,
         isConsistent: Bool,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkResult {
@@ -70,7 +70,7 @@ extension Gate {
     mutating func write(
         _ writes: [RecordWrite],
         isCounted: Bool,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkReply {

@@ -11,12 +11,12 @@ extension Gate {
     /// So many units may be taken by what is new in a batch; nil while it has to wait.
     mutating func unitsLeft(
         for batch: ChangeBatch,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) -> Int? {
         guard self.isThrottling, case .following = batch.extent,
-            let next = group.partition?.firstUndecided(of: batch)
+            let next = group.partition.firstUndecided(of: batch)
         else { return .max }
         do throws(Refusal) {
             return try self.writeUnitsLeft(at: next, group, for: .replication, catalog, now: now)
@@ -27,18 +27,20 @@ extension Gate {
     }
 
     /// Whether changes that wait may be tried again.
-    mutating func hasRoomForChanges(_ group: GroupReplica, _ catalog: Catalog, now: Instant) -> Bool
+    mutating func hasRoomForChanges(_ group: PartitionReplica, _ catalog: Catalog, now: Instant)
+        -> Bool
     {
         (try? self.writeUnitsLeft(at: nil, group, for: .replication, catalog, now: now)) != nil
     }
 
     mutating func charge(
         _ costs: [RemoteCost],
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) {
-        guard let home = group.home, !costs.isEmpty else { return }
+        guard !costs.isEmpty else { return }
+        let home = group.home
         self.capacity.open(home, .write, catalog, now)
         for cost in costs {
             self.chargeWrite(

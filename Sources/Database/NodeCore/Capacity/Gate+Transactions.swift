@@ -34,7 +34,7 @@ struct PreparedEntries {
 extension Gate {
     mutating func perform(
         _ work: TransactionWork,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkReply {
@@ -51,7 +51,7 @@ extension Gate {
 
     private mutating func look(
         at packed: [[UInt8]],
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkReply {
@@ -69,11 +69,11 @@ extension Gate {
 
     private mutating func prepare(
         _ share: PrepareWork,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> WorkReply {
-        guard let schema = group.partition?.descriptor.schema else { return .notLeader }
+        let schema = group.partition.descriptor.schema
         let keys = share.actions.compactMap { try? $0.key(schema) }
         let refusal = self.firstRefusal(.write, among: keys, group, catalog, now: turn.now)?.refusal
         let reply = group.perform(.prepare(share), throttle: refusal?.throttle, &turn)
@@ -94,7 +94,7 @@ extension Gate {
     }
 
     private mutating func warm(
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         by answers: [ActionAnswer],
         at keys: [ItemKey]
     ) {

@@ -33,7 +33,7 @@ struct Gate {
     mutating func admit(
         _ use: CapacityUse,
         at key: ItemKey,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) throws(ServiceError) {
@@ -47,19 +47,19 @@ struct Gate {
     mutating func refusal(
         _ use: CapacityUse,
         at key: ItemKey?,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) -> Refusal? {
-        guard self.isThrottling, let home = group.home else { return nil }
+        guard self.isThrottling else { return nil }
         let place = Account.Place(group.id, token: key?.token)
-        return self.capacity.refusal(use, of: home, at: place, catalog, now: now)
+        return self.capacity.refusal(use, of: group.home, at: place, catalog, now: now)
     }
 
     mutating func firstRefusal(
         _ use: CapacityUse,
         among keys: [ItemKey],
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: Catalog,
         now: Instant
     ) -> (place: Int, refusal: Refusal)? {
@@ -76,14 +76,14 @@ struct Gate {
     /// So many units of writes use up what is left at a key; other regions yield to clients.
     mutating func writeUnitsLeft(
         at key: ItemKey?,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         for source: UsageSource,
         _ catalog: Catalog,
         now: Instant
     ) throws(Refusal) -> Int {
-        guard self.isThrottling, let home = group.home else { return .max }
+        guard self.isThrottling else { return .max }
         return try self.capacity.writeUnitsLeft(
-            of: home,
+            of: group.home,
             at: Account.Place(group.id, token: key?.token),
             yields: source == .replication,
             catalog,
@@ -92,7 +92,7 @@ struct Gate {
     }
 
     /// Counts one read or write that is turned away.
-    mutating func count(_ refusal: Refusal, at key: ItemKey?, _ group: GroupReplica) {
+    mutating func count(_ refusal: Refusal, at key: ItemKey?, _ group: PartitionReplica) {
         let (use, cause) = (refusal.throttle.use, refusal.throttle.cause)
         let isOwn = refusal.home == group.home
         self.usage.throttled(
@@ -106,7 +106,7 @@ struct Gate {
         if isOwn, refusal.isOfRange { self.warm(group, use, halfUnits: 2, at: key) }
     }
 
-    mutating func turnAway(_ keys: [ItemKey?], _ refusal: Refusal, _ group: GroupReplica)
+    mutating func turnAway(_ keys: [ItemKey?], _ refusal: Refusal, _ group: PartitionReplica)
         -> WorkResult
     {
         for key in keys { self.count(refusal, at: key, group) }
@@ -120,11 +120,11 @@ struct Gate {
         _ use: CapacityUse,
         halfUnits: Int,
         at key: ItemKey?,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         source: UsageSource = .client,
         now: Instant
     ) {
-        guard let home = group.home else { return }
+        let home = group.home
         self.warm(group, use, halfUnits: halfUnits, at: key)
         self.book(Charge(use, halfUnits: halfUnits, to: home, in: group.id, at: key), source, now)
     }
@@ -135,7 +135,7 @@ struct Gate {
         halfUnits: Int,
         _ indexes: [IndexUnits],
         at key: ItemKey,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         source: UsageSource = .client,
         _ catalog: Catalog,
         now: Instant
@@ -174,7 +174,7 @@ struct Gate {
     }
 
     /// Entries are charged where their items are written, and are heat where they arrive.
-    mutating func tookIn(_ batch: IndexBatch, _ group: GroupReplica) {
+    mutating func tookIn(_ batch: IndexBatch, _ group: PartitionReplica) {
         for change in batch.changes where change.key.count >= ItemKey.bytesMin {
             let halfUnits = Capacity.writeHalfUnits(bytes: change.image?.count ?? 0)
             self.warm(group, .write, halfUnits: halfUnits, at: ItemKey(trusted: change.key))
@@ -182,8 +182,12 @@ struct Gate {
     }
 
     @inline(__always)
-    mutating func warm(_ group: GroupReplica, _ use: CapacityUse, halfUnits: Int, at key: ItemKey?)
-    {
+    mutating func warm(
+        _ group: PartitionReplica,
+        _ use: CapacityUse,
+        halfUnits: Int,
+        at key: ItemKey?
+    ) {
         self.heat.count(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
     }
 

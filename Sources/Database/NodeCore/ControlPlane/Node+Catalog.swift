@@ -9,14 +9,12 @@ import RaftGroups
 
 /// The region's catalog: proposing to it, applying it, and making groups follow it.
 extension Node {
-    private var catalogGroup: GroupReplica? { self.groups[.catalog] }
-
     /// The node that leads the region's catalog, as far as this node knows.
-    public var catalogLeader: NodeID? { self.catalogGroup?.leader?.node }
+    public var catalogLeader: NodeID? { self.groups[.catalog]?.leader?.node }
 
     /// True while this node may answer for the region's catalog alone.
     func leadsCatalog(now: Instant) -> Bool {
-        self.catalogGroup?.leadsAlone(self.turn.peers, now: now) ?? false
+        self.groups[.catalog]?.leadsAlone(self.turn.peers, now: now) ?? false
     }
 
     /// How far this node's copy of the catalog is.
@@ -34,7 +32,7 @@ extension Node {
     public var isReady: Bool { self.catalogLeader != nil }
 
     mutating func proposeToCatalog(_ command: CatalogCommand, _ waiter: CatalogWaiter) {
-        guard let group = self.catalogGroup else { return self.refuse(waiter) }
+        guard let group = self.groups.catalog else { return self.refuse(waiter) }
         if case .internalChange = waiter, group.waiterCount >= NodeLimits.catalogChangesMax {
             // Reconciling comes round again; it never adds to a long queue.
             return
@@ -79,7 +77,7 @@ extension Node {
     }
 
     /// Committed entries of the catalog's log.
-    mutating func apply(_ entries: [CatalogEntry], of group: GroupReplica) {
+    mutating func apply(_ entries: [CatalogEntry], of group: CatalogReplica) {
         guard let last = entries.last?.entry.index else { return }
         let map = self.catalog.map.version
         let ended = entries.compactMap { self.apply($0) }
@@ -214,11 +212,10 @@ extension Node {
     }
 
     /// A leader that serves says so while its table is being made, or fills another region's.
-    mutating func reportReady(_ group: GroupReplica) {
-        guard let table = group.home,
-            self.catalog.table(table)?.isWatched(in: self.settings.region) == true
+    mutating func reportReady(_ group: PartitionReplica) {
+        guard self.catalog.table(group.home)?.isWatched(in: self.settings.region) == true
         else { return }
-        self.tellCatalog(.partitionReady(table, group.id))
+        self.tellCatalog(.partitionReady(group.home, group.id))
     }
 
     /// Repeats what the catalog's leader must know, in case it is a new one.
@@ -231,7 +228,9 @@ extension Node {
                 if isLeaving, self.isHopeless(partition) {
                     self.tellCatalog(.partitionLost(table.id, partition.id))
                 }
-                guard let group = self.groups[partition.id], group.serves else { continue }
+                guard let group = self.groups[partition: partition.id], group.serves else {
+                    continue
+                }
                 // One that lost the others still calls itself leader.
                 if group.leadsAlone(self.turn.peers, now: self.turn.now) {
                     self.reportReady(group)
@@ -254,7 +253,7 @@ extension Node {
 
     /// How far a partition that is led here is with the regions that join its table, and with all
     /// others while this one leaves.
-    private func reports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
+    private func reports(of table: TableRecord, _ group: PartitionReplica) -> [PartitionReport] {
         let replicas = table.global?.destinations ?? []
         var reports = replicas.filter {
             $0.status == .creating && !$0.isFilled
@@ -289,7 +288,8 @@ extension Node {
 
     /// Whether a partition that is led here keeps its changes for a stream or an export that
     /// begins.
-    private func shardReports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
+    private func shardReports(of table: TableRecord, _ group: PartitionReplica) -> [PartitionReport]
+    {
         guard group.keepsWantedStream else { return [] }
         let own = self.settings.region
         var reports: [PartitionReport] = []

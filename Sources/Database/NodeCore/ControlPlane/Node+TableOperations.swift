@@ -91,7 +91,7 @@ extension Node {
     mutating func askToSurvive(_ partition: PartitionID, log: UInt64) {
         // A binary that cannot read the entry must not meet it.
         self.features.hasSurvivors = true
-        self.groups[partition]?.askToSurvive(log: log, &self.turn)
+        self.groups[partition: partition]?.askToSurvive(log: log, &self.turn)
     }
 
     /// Answers those who asked to dissolve a table, where that is decided or overdue.
@@ -115,7 +115,7 @@ extension Node {
             description.status = .updating
         }
         for partition in self.catalog.partitions(of: table.id) {
-            guard let local = self.groups[partition.id]?.partition else { continue }
+            guard let local = self.groups[partition: partition.id]?.partition else { continue }
             description.itemCount += local.itemCount
             description.sizeBytes += local.sizeBytes
             for (position, counts) in local.localCounts.enumerated() {
@@ -125,7 +125,7 @@ extension Node {
         }
         for (place, index) in table.options.globals.enumerated() {
             for partition in self.catalog.partitions(of: index.id) {
-                guard let local = self.groups[partition.id]?.partition else { continue }
+                guard let local = self.groups[partition: partition.id]?.partition else { continue }
                 description.globals[place].itemCount += local.itemCount
                 description.globals[place].sizeBytes += local.sizeBytes
             }

@@ -16,18 +16,18 @@ struct HeatDesk {
     private static let warmDivisor = UInt64(PlacementLimits.replicasMax)
 
     /// An operator wants to know the middle of a partition that is led here.
-    mutating func survey(_ group: GroupReplica?) {
-        guard let group, group.serves, let bytes = group.partition?.sizeBytes else { return }
-        self.surveys.want(group.id, bytes: bytes)
+    mutating func survey(_ group: PartitionReplica?) {
+        guard let group, group.serves else { return }
+        self.surveys.want(group.id, bytes: group.partition.sizeBytes)
     }
 
     mutating func advanceSurvey(_ groups: GroupTable, _ turn: inout Turn) {
         guard let id = self.surveys.current else { return }
-        guard let group = groups[id], group.serves, let partition = group.partition else {
+        guard let group = groups[partition: id], group.serves else {
             return self.surveys.keep { $0 != id }
         }
         do throws(StoreError) {
-            try self.surveys.advance(partition, turn.store)
+            try self.surveys.advance(group.partition, turn.store)
         } catch {
             turn.failure = error
         }
@@ -42,11 +42,11 @@ struct HeatDesk {
         _ limits: SplitLimits,
         _ turn: Turn
     ) -> HeatReport? {
-        self.surveys.keep { catalog.map.serves($0) && groups[$0]?.serves == true }
+        self.surveys.keep { catalog.map.serves($0) && groups[partition: $0]?.serves == true }
         var entries: [HeatReport.Entry] = []
-        for case let group? in groups.slots where catalog.map.serves(group.id) {
+        for case let group? in groups.partitions where catalog.map.serves(group.id) {
             var entry = HeatReport.Entry(group.id, period.heat(of: group.id))
-            if group.leads(turn.peers, now: turn.now) { entry.bytes = group.partition?.sizeBytes }
+            if group.leads(turn.peers, now: turn.now) { entry.bytes = group.partition.sizeBytes }
             if let bytes = entry.bytes, bytes > limits.bytes {
                 self.surveys.want(group.id, bytes: bytes)
                 if case .at(let middle) = self.surveys.middle(of: group.id, bytes: bytes) {

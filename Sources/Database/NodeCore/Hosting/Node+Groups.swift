@@ -27,7 +27,7 @@ extension Node {
             return
         }
         // Before the answer, by which the leader would count on this replica.
-        if group.awaitsSeal, case .append = message {
+        if case .append = message, (group as? PartitionReplica)?.awaitsSeal == true {
             self.outbox.send(.partitionEnded(id), to: from.node)
         }
         if self.catalog.isArriving(to, in: group) {
@@ -100,7 +100,12 @@ extension Node {
         defer { group.checkLog(&self.turn) }
         guard group.flush(&self.turn) else { return }
         self.carryOut(group)
-        guard group.isHosted else { return }
+        if group.isHosted, let group = group as? PartitionReplica { self.feedReaders(of: group) }
+        if group.isHosted { group.endFlush(&self.turn) }
+    }
+
+    /// Sends what a partition committed to its children, its voter, regions, indexes and archive.
+    private mutating func feedReaders(of group: PartitionReplica) {
         if group.isInSuccession {
             group.feedHeirs(&self.turn)
             self.carryOut(group)
@@ -123,7 +128,6 @@ extension Node {
             group.feedArchive(&self.turn)
             self.carryOut(group)
         }
-        group.endFlush(&self.turn)
     }
 
     /// Does what a replica asks for, in order.
@@ -143,23 +147,23 @@ extension Node {
                 self.outbox.send(raft, to: peer.node)
             case .reached(let ticket): self.reached(ticket, in: group)
             case .lost(let ticket, let wasRead): self.lost(ticket, wasRead: wasRead)
-            case .apply(let entries): self.apply(entries, of: group)
-            case .ready: self.beginLeading(group)
+            case .apply(let entries, let group): self.apply(entries, of: group)
+            case .ready(let group): self.beginLeading(group)
             case .follows: self.cancelSnapshots(of: group.id)
             case .snapshotNeeded(let peer): self.beginSnapshot(group, to: peer)
-            case .progressed:
+            case .progressed(let group):
                 guard let report = SuccessionDesk.report(ofParent: group, now: self.turn.now) else {
                     break
                 }
                 self.tellCatalog(.lineage(report))
             case .archive(let write): self.outbox.add(.archive(write))
-            case .vote(let message, let node):
+            case .vote(let message, let node, let group):
                 guard let post = QuorumPost(message, of: group, self.catalog) else { break }
                 self.outbox.send(.quorum(post), to: node)
             case .rejected(let ticket, let rejection):
                 self.conclude(self.strong.rejected(ticket, rejection), nil)
-            case .ship(let shipment): self.ship(shipment, of: group)
-            case .feed(let origin, let batch, let partition):
+            case .ship(let shipment, let group): self.ship(shipment, of: group)
+            case .feed(let origin, let batch, let partition, let group):
                 self.send(batch, origin, to: partition, of: group)
             }
         }
@@ -168,7 +172,7 @@ extension Node {
     }
 
     /// The replica leads and has applied all that its predecessors did.
-    private mutating func beginLeading(_ group: GroupReplica) {
+    private mutating func beginLeading(_ group: PartitionReplica) {
         group.beginLeading(&self.turn)
         self.features.note(group)
         self.reportReady(group)
@@ -180,12 +184,12 @@ extension Node {
     mutating func tickFeeds() {
         // Changes may still be held by a delay that has been taken away.
         if !self.settings.replicationDelay.isNone || self.rhythm.isDue(every: 25) {
-            for case let group? in self.groups.slots { group.releaseChanges(&self.turn) }
+            for case let group? in self.groups.partitions { group.releaseChanges(&self.turn) }
         }
         if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
         if self.features.hasStrongTables, self.rhythm.isDue(every: 2) {
             // Voters look at their timers.
-            for case let group? in self.groups.slots where group.sharesLog {
+            for case let group? in self.groups.partitions where group.sharesLog {
                 self.turn.schedule.markDirty(group)
             }
         }
@@ -194,7 +198,7 @@ extension Node {
             self.openIndexes()
             self.groups.keepStreams(bytesMax: self.settings.streamBytesMax, &self.turn)
         }
-        for case let group? in self.groups.slots { group.tickIndexes(&self.turn) }
+        for case let group? in self.groups.partitions { group.tickIndexes(&self.turn) }
         if self.features.hasBackups { ArchiveDesk.tick(self.groups, &self.turn) }
     }
 
@@ -206,7 +210,7 @@ extension Node {
         let age = self.settings.time.span(of: .tombstoneAge)
         let period = self.settings.time.span(of: .tombstoneSweep)
         guard now > age else { return }
-        for case let group? in self.groups.slots {
+        for case let group? in self.groups.partitions {
             group.sweepTombstones(before: now - age, every: period, &self.turn)
             self.carryOut(group)
         }
@@ -228,7 +232,7 @@ extension Node {
                 table.serves(in: self.settings.region)
             else { continue }
             for partition in self.catalog.partitions(of: table.id) where left > 0 {
-                let group = self.groups[partition.id]
+                let group = self.groups[partition: partition.id]
                 // A sweep must not race with a test that writes an expired item and reads it back.
                 let isImmediate = self.settings.isImmediate
                 if isImmediate { group?.deferFirstExpiry(&self.turn) }

@@ -47,32 +47,42 @@ extension Node {
         as identity: ReplicaID
     ) throws(StoreError) -> GroupReplica? {
         let stored = StoredGroup(id, self.turn.storage)
-        let home = self.catalog.home(of: id)
         guard stored.facts?.isInstalling != true else {
             // A snapshot was cut short: the replica is empty, but remembers its vote.
             stored.eraseKeepingVote()
-            let fresh = self.freshPartition(id)
-            let group = GroupReplica(stored, identity, stored.voter, home: home, fresh, &self.turn)
-            return self.host(group)
+            return self.host(stored, identity, stored.voter, self.freshPartition(id))
         }
         if id == .catalog {
             let (applied, saved) = try self.restoreCatalog(stored)
             let replica = try stored.replica(applied: applied)
-            let group = GroupReplica(stored, identity, replica, home: nil, nil, &self.turn)
-            group.restored(savedThrough: saved)
-            return self.host(group)
+            let group = self.host(stored, identity, replica, nil)
+            self.groups.catalog?.restored(savedThrough: saved)
+            return group
         }
         let partition = try self.storedPartition(stored)
         let replica = try stored.replica(applied: LogIndex(partition?.appliedIndex ?? 0))
-        return self.host(GroupReplica(stored, identity, replica, home: home, partition, &self.turn))
+        return self.host(stored, identity, replica, partition)
     }
 
-    private mutating func host(_ group: GroupReplica) -> GroupReplica {
-        if let home = group.home {
-            group.expect(self.readership(of: home))
-            group.expect(Kin(of: group.id, self.catalog))
+    /// Creates and hosts a replica; `partition` is nil for the catalog and for a removed partition.
+    private mutating func host(
+        _ stored: StoredGroup,
+        _ identity: ReplicaID,
+        _ restored: Restored,
+        _ partition: Partition?
+    ) -> GroupReplica {
+        let group: GroupReplica
+        if let partition {
+            let replica = PartitionReplica(stored, identity, restored, partition, &self.turn)
+            replica.expect(self.readership(of: replica.home))
+            replica.expect(Kin(of: replica.id, self.catalog))
+            self.features.note(replica)
+            group = replica
+        } else if stored.id == .catalog {
+            group = CatalogReplica(stored, identity, restored, &self.turn)
+        } else {
+            group = GroupReplica(stored, identity, restored, &self.turn)
         }
-        self.features.note(group)
         self.groups.insert(group, &self.turn)
         return group
     }
@@ -90,16 +100,9 @@ extension Node {
             self.turn.failure = error
             return nil
         }
-        return self.host(
-            GroupReplica(
-                founding: stored,
-                identity,
-                members,
-                home: self.catalog.home(of: id),
-                self.freshPartition(id),
-                &self.turn
-            )
-        )
+        let group = self.host(stored, identity, .fresh(members), self.freshPartition(id))
+        group.found(with: members)
+        return group
     }
 
     /// The replica here that a message is for.
@@ -172,7 +175,7 @@ extension Node {
 
     /// A follower knows that a partition's table is gone, which this node may not.
     mutating func partitionEnded(_ id: PartitionID) {
-        guard let group = self.groups[id], self.catalog.map.partition(id) != nil,
+        guard let group = self.groups[partition: id], self.catalog.map.partition(id) != nil,
             self.settings.bug != .endUnheard
         else { return }
         group.end(&self.turn)
@@ -352,7 +355,8 @@ extension Node {
 
     mutating func lineageChanged(of home: TableID) {
         for partition in self.catalog.groups(of: home) {
-            self.groups[partition.id]?.follow(Kin(of: partition.id, self.catalog), &self.turn)
+            let group = self.groups[partition: partition.id]
+            group?.follow(Kin(of: partition.id, self.catalog), &self.turn)
         }
     }
 
@@ -362,7 +366,7 @@ extension Node {
         self.features.note(table)
         let readers = self.readership(of: id)
         for partition in self.catalog.groups(of: id) {
-            guard let group = self.groups[partition.id] else { continue }
+            guard let group = self.groups[partition: partition.id] else { continue }
             group.follow(readers, &self.turn)
             if group.awaitsSeal { self.tellEnd(of: group) }
         }

@@ -51,9 +51,8 @@ extension Node {
             return self.take(batch, message, group, until)
         }
         // A share of one parent has come to the heir of a merge, which needs the whole again.
-        guard case .following = batch.extent, let inbound = group.partition?.inbound else {
-            return self.giveUp(message)
-        }
+        guard case .following = batch.extent else { return self.giveUp(message) }
+        let inbound = group.partition.inbound
         let have = inbound.ordinal(source: batch.source, epoch: batch.epoch)
         var answer = self.answer(.gap(have: have, sentAt: batch.sentAt), batch, message)
         answer.keys = own
@@ -67,7 +66,7 @@ extension Node {
         self.giveUp(message)
     }
 
-    private mutating func pace(_ message: ReplicationBatch, _ group: GroupReplica) {
+    private mutating func pace(_ message: ReplicationBatch, _ group: PartitionReplica) {
         if !self.requests.pacedBatches.append(message, to: group.id) { self.giveUp(message) }
     }
 
@@ -134,7 +133,7 @@ extension Node {
     private mutating func take(
         _ batch: ChangeBatch,
         _ message: ReplicationBatch,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ until: Instant?
     ) {
         var answer = self.answer(.appliedChunk(message.chunk), batch, message)
@@ -181,9 +180,9 @@ extension Node {
                 if self.settings.bug == .cursorBeforeCommit {
                     return self.outbox.send(.replicated(answer), to: message.sourceNode)
                 }
-                if !batch.changes.isEmpty, !counts.isOutOfUnits, let table = group.home {
+                if !batch.changes.isEmpty, !counts.isOutOfUnits {
                     let bytes = message.batch.count
-                    self.gate.usage.received(bytes: bytes, from: batch.source, of: table)
+                    self.gate.usage.received(bytes: bytes, from: batch.source, of: group.home)
                 }
                 self.wait(for: index, in: group, .replication(message, answer))
             }
@@ -195,7 +194,7 @@ extension Node {
     /// A message for the voter of a strong table's partition; what is lost is said again.
     mutating func receive(_ post: QuorumPost) {
         guard let partition = post.partition(in: self.catalog) else { return }
-        if let group = self.groups[partition.id], group.isLeader {
+        if let group = self.groups[partition: partition.id], group.isLeader {
             group.receive(post.message, &self.turn)
             self.carryOut(group)
         } else if !post.isRelayed, let node = self.workNode(for: partition) {
@@ -208,8 +207,8 @@ extension Node {
     // MARK: The way out
 
     /// Sends another region what a partition that is led here has changed.
-    mutating func ship(_ shipment: Shipment, of group: GroupReplica) {
-        guard let home = group.home, let table = self.catalog.position(of: home),
+    mutating func ship(_ shipment: Shipment, of group: PartitionReplica) {
+        guard let table = self.catalog.position(of: group.home),
             let global = self.catalog.tables[table].global
         else { return }
         let message = ReplicationBatch(
@@ -226,7 +225,7 @@ extension Node {
 
     /// The other region's answer.
     mutating func receive(_ answer: ReplicationAnswer) {
-        self.groups[answer.epoch]?.shipped(
+        self.groups[partition: answer.epoch]?.shipped(
             to: answer.destination,
             answer.joined,
             answer.outcome,
@@ -254,6 +253,6 @@ extension ReplicationBatch {
 extension GroupTable {
     /// Nothing is sent on a way that is paused; what is committed meanwhile stays in the log.
     func followPauses(_ turn: inout Turn) {
-        for case let group? in self.slots { group.followPauses(&turn) }
+        for case let group? in self.partitions { group.followPauses(&turn) }
     }
 }

@@ -18,13 +18,13 @@ extension Node {
         for position in self.catalog.tables.indices
         where !self.catalog.tables[position].options.globals.isEmpty {
             for partition in self.catalog.groups(of: self.catalog.tables[position].id) {
-                self.groups[partition.id]?.openIndexes(&self.turn)
+                self.groups[partition: partition.id]?.openIndexes(&self.turn)
             }
         }
     }
 
     /// Goes on with every index of a partition that this node leads.
-    mutating func feedIndexes(_ group: GroupReplica) {
+    mutating func feedIndexes(_ group: PartitionReplica) {
         let indexes = group.indexesToFeed(&self.turn)
         guard !indexes.isEmpty else { return }
         for index in indexes {
@@ -40,7 +40,7 @@ extension Node {
         _ batch: FeedBatch,
         _ origin: FeedOrigin,
         to id: PartitionID,
-        of group: GroupReplica
+        of group: PartitionReplica
     ) {
         guard let partition = self.catalog.map.partition(id) else { return }
         let work: PartitionWork =
@@ -61,7 +61,7 @@ extension Node {
 
     mutating func feedPartDone(_ origin: FeedOrigin, _ result: WorkResult) {
         let isIn = if case .written = result { true } else { false }
-        guard let group = self.groups[origin.source] else { return }
+        guard let group = self.groups[partition: origin.source] else { return }
         group.partDone(origin, isIn: isIn, &self.turn)
         self.carryOut(group)
     }
@@ -70,9 +70,9 @@ extension Node {
 
     /// Whether a replica has what its index is to hold from the beginning; one of an index that is
     /// deleted before never gets it.
-    func holdsBackfill(_ group: GroupReplica) -> Bool {
-        if group.holdsBackfill || group.partition?.descriptor.entriesOf == nil { return true }
-        guard let id = group.home, let (_, index) = self.catalog.index(id) else { return true }
+    func holdsBackfill(_ group: PartitionReplica) -> Bool {
+        if group.holdsBackfill || group.partition.descriptor.entriesOf == nil { return true }
+        guard let (_, index) = self.catalog.index(group.home) else { return true }
         return group.takesBackfill(isExpected: index.isAdded && index.status != .deleting)
     }
 
@@ -106,8 +106,8 @@ extension Node {
         of table: TableRecord,
         now: Instant
     ) -> [PartitionID] {
-        func led(_ partition: PlacedPartition) -> GroupReplica? {
-            guard let group = self.groups[partition.id],
+        func led(_ partition: PlacedPartition) -> PartitionReplica? {
+            guard let group = self.groups[partition: partition.id],
                 group.leadsAlone(self.turn.peers, now: now)
             else { return nil }
             return group
@@ -116,9 +116,7 @@ extension Node {
             // What an heir has inherited of it may be an ancestor's to send still.
             guard let group = led(partition), !group.kin.awaitsIndexes else { return false }
             if self.settings.isImmediate, !group.hasCaughtUp(index.id) { return false }
-            return group.partition?.indexes.contains {
-                $0.id == index.id && $0.isBackfilled
-            } == true
+            return group.partition.indexes.contains { $0.id == index.id && $0.isBackfilled }
         }
         let own = self.catalog.partitions(of: index.id).filter { led($0) != nil }
         return (sources + own).map(\.id)
@@ -137,7 +135,7 @@ extension Node {
             for index in table.options.globals {
                 let meter = self.turn.indexLag.entries.first { $0.id == index.id }?.meter
                 // A leader that is cut off does not know what its successor has to send.
-                let progress = sources.compactMap { self.groups[$0] }
+                let progress = sources.compactMap { self.groups[partition: $0] }
                     .filter { $0.leads(self.turn.peers, now: now) }
                     .compactMap { $0.indexProgress.first { $0.id == index.id } }
                 let lag = IndexLag(

@@ -24,7 +24,9 @@ extension Node {
 
     /// - Returns: false if the caller is to send the outcome now.
     private mutating func holdUntilIndexed(_ pending: Pending, _ group: GroupReplica) -> Bool {
-        guard pending.acknowledgesWrite, let entry = group.lastUnindexedEntry else { return false }
+        guard pending.acknowledgesWrite,
+            let entry = (group as? PartitionReplica)?.lastUnindexedEntry
+        else { return false }
         let deadline = self.turn.now + NodeLimits.indexBarrierTimeout
         self.requests.unindexed.append(
             UnindexedWrite(pending: pending, partition: group.id, entry: entry, deadline: deadline)
@@ -42,7 +44,7 @@ extension Node {
         let writes = self.requests.unindexed
         self.requests.unindexed = []
         for write in writes {
-            let group = self.groups[write.partition]
+            let group = self.groups[partition: write.partition]
             if group?.indexesContain(entry: write.entry) == true {
                 self.tell(write.pending)
             } else if group?.serves != true || write.deadline <= self.turn.now {

@@ -64,7 +64,8 @@ extension Node {
     /// Whether writes that another node asks for are ones of this partition: what is proposed here
     /// is taken as it is from then on, by every replica.
     private func fits(_ work: PartitionWork, _ id: PartitionID) -> Bool {
-        guard case .write(_, let writes, _) = work, let partition = self.groups[id]?.partition
+        guard case .write(_, let writes, _) = work,
+            let partition = self.groups[partition: id]?.partition
         else { return true }
         guard partition.descriptor.entriesOf == nil else { return false }
         return writes.allSatisfy { write in

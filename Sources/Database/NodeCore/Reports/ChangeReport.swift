@@ -95,8 +95,8 @@ extension Node {
     public func changeReport(now: Instant) -> ChangeReport {
         ChangeReport(
             isReady: self.isReady,
-            leading: self.groups.slots.count { group in
-                guard let group, group.partition != nil, !group.isSealed else { return false }
+            leading: self.groups.partitions.count { group in
+                guard let group, !group.isSealed else { return false }
                 return group.leads(self.turn.peers, now: now)
             },
             arrivals: self.turn.inboundLag.recent.map { source, arrivals in
@@ -116,12 +116,13 @@ extension Node {
             strongTables: self.catalog.tables.compactMap {
                 StrongReport($0, self.catalog, self.groups, self.turn.peers, now: now)
             },
-            replicas: self.groups.slots.compactMap { group in
+            replicas: self.groups.partitions.compactMap { group in
                 // While a snapshot comes in, or an heir is filled, nothing of the replica counts.
-                guard let group, let partition = group.partition, !group.isInstalling,
-                    partition.stage != .inheriting,
-                    partition.descriptor.isGlobal || partition.ledger.entries > 0
+                guard let group, !group.isInstalling,
+                    group.partition.stage != .inheriting,
+                    group.partition.descriptor.isGlobal || group.partition.ledger.entries > 0
                 else { return nil }
+                let partition = group.partition
                 // A leader that is cut off does not know what a successor has left unsent.
                 let leads = group.leads(self.turn.peers, now: now)
                 return .init(
@@ -148,7 +149,9 @@ extension Node {
         )
     }
 
-    private static func lead(of group: GroupReplica, _ ledger: LedgerCounts) -> ChangeReport.Lead {
+    private static func lead(of group: PartitionReplica, _ ledger: LedgerCounts)
+        -> ChangeReport.Lead
+    {
         ChangeReport.Lead(
             term: group.term.value,
             ways: group.backlogs.map { way in

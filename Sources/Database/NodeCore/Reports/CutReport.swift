@@ -76,20 +76,20 @@ extension Node {
             history: lineage.history.filter { $0.home == home },
             retired: lineage.retired.filter { $0.home == home },
             triggers: index == nil ? table.streamReaders.map(\.number) : [],
-            replicas: self.catalog.groups(of: home).compactMap { self.groups[$0.id] }.map { group in
-                CutReport.Replica(
-                    partition: group.id,
-                    lead: self.cutLead(group, now),
-                    meter: self.gate.heat.last?.meters[group.id]
-                )
-            }
+            replicas: self.catalog.groups(of: home).compactMap { self.groups[partition: $0.id] }
+                .map { group in
+                    CutReport.Replica(
+                        partition: group.id,
+                        lead: self.cutLead(group, now),
+                        meter: self.gate.heat.last?.meters[group.id]
+                    )
+                }
         )
     }
 
-    private func cutLead(_ group: GroupReplica, _ now: Instant) -> CutReport.Lead? {
-        guard group.leads(self.turn.peers, now: now), let partition = group.partition else {
-            return nil
-        }
+    private func cutLead(_ group: PartitionReplica, _ now: Instant) -> CutReport.Lead? {
+        guard group.leads(self.turn.peers, now: now) else { return nil }
+        let partition = group.partition
         return CutReport.Lead(
             term: group.term.value,
             items: partition.itemCount,

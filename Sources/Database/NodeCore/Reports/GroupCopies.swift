@@ -121,8 +121,8 @@ extension Node {
         let absent = wanted.filter { !members.contains($0) }
         return GroupCopies(
             id: group.id,
-            items: group.partition?.itemCount ?? 0,
-            bytes: group.partition?.sizeBytes ?? 0,
+            items: (group as? PartitionReplica)?.partition.itemCount ?? 0,
+            bytes: (group as? PartitionReplica)?.partition.sizeBytes ?? 0,
             // Of one or two voters none can be spared, on the way there neither.
             isChanging: group.isChangingMembers || isMoving && wanted.count < 3,
             isMoving: isMoving,

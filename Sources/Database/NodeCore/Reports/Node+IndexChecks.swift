@@ -46,7 +46,7 @@ extension Node {
         self.catalog.visibleTables.flatMap { table in
             table.options.globals.flatMap { index in
                 self.catalog.partitions(of: index.id).compactMap { partition in
-                    guard let group = self.groups[partition.id], group.partition != nil
+                    guard let group = self.groups[partition: partition.id]
                     else { return nil }
                     return IndexPlace(
                         partition: partition.id,
@@ -61,7 +61,7 @@ extension Node {
 
     /// How a partition that is led here feeds an index, in words.
     public func indexStreamTexts(slot: Int) -> [String] {
-        self.groups.slots[slot]?.indexProgress.map(\.text) ?? []
+        self.groups.partitions[slot]?.indexProgress.map(\.text) ?? []
     }
 
     /// The digests of all global indexes, as far as this node leads; costs a scan of its items, for
@@ -74,9 +74,8 @@ extension Node {
             for index in table.options.globals {
                 var digest = IndexDigest(table: table.name, index: index.name)
                 for partition in self.catalog.partitions(of: table.id) {
-                    guard let group = self.leading(partition.id), let local = group.partition else {
-                        continue
-                    }
+                    guard let group = self.leading(partition.id) else { continue }
+                    let local = group.partition
                     let wanted = try local.expectedEntries(of: index.definition, self.turn.store)
                     digest.wantedCount += wanted.count
                     digest.wantedSum &+= wanted.sum
@@ -95,7 +94,7 @@ extension Node {
         return found
     }
 
-    private func leading(_ id: PartitionID) -> GroupReplica? {
-        self.groups[id].flatMap { $0.serves ? $0 : nil }
+    private func leading(_ id: PartitionID) -> PartitionReplica? {
+        self.groups[partition: id].flatMap { $0.serves ? $0 : nil }
     }
 }

@@ -26,14 +26,13 @@ extension Node {
     public func servingReplicas(of name: String) -> [ServingReplica] {
         guard let table = self.catalog.table(named: name) else { return [] }
         return self.catalog.partitions(of: table.id).compactMap { partition in
-            guard let group = self.groups[partition.id], let total = group.partition?.digest.total
-            else { return nil }
+            guard let group = self.groups[partition: partition.id] else { return nil }
             return ServingReplica(
                 id: partition.id,
                 range: partition.range,
                 isOpen: group.holdsKeys,
                 isLeader: group.takesWrites,
-                digest: total
+                digest: group.partition.digest.total
             )
         }
     }
@@ -41,9 +40,9 @@ extension Node {
     /// Of each replica with a shared log: the last entry on record, and what its voter takes for
     /// committed.
     public func sharedLogs(now: Instant) -> [(keys: KeyRange, last: UInt64, commit: UInt64)] {
-        self.groups.slots.compactMap { group in
-            guard let log = group?.partition?.sharedLog, log.stage != .closed,
-                let keys = group?.partition?.range
+        self.groups.partitions.compactMap { group in
+            guard let log = group?.partition.sharedLog, log.stage != .closed,
+                let keys = group?.partition.range
             else { return nil }
             return (keys, log.last.index, group?.voterStatus(now: now)?.commit ?? 0)
         }
@@ -65,7 +64,9 @@ extension Node {
             if retired.owesRegions { return "\(name) owes other regions" }
             let triggers = self.catalog.streamedTable(retired.home)?.streamReaders ?? []
             if triggers.count > retired.triggersDone.count { return "\(name) owes a trigger" }
-            if self.groups[retired.id]?.partition?.itemCount ?? 0 > 0 { return "\(name) has items" }
+            if self.groups[partition: retired.id]?.partition.itemCount ?? 0 > 0 {
+                return "\(name) has items"
+            }
         }
         return nil
     }

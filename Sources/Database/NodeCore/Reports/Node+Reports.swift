@@ -67,7 +67,7 @@ extension Node {
     public func requester(ofCall call: UInt64) -> Origin? { self.requests.requester(ofCall: call) }
 
     public func change(in partition: PartitionID, at index: UInt64) -> OwedChange? {
-        self.groups[partition]?.owedChange(at: LogIndex(index))
+        self.groups[partition: partition]?.owedChange(at: LogIndex(index))
     }
 
     public func resourceReports() -> [ResourceReport] {
@@ -76,7 +76,9 @@ extension Node {
 
     public func backfillShares(now: Instant) -> [BackfillShare] {
         self.catalog.backfillShares { partition in
-            guard let group = self.groups[partition], group.leads(self.turn.peers, now: now) else {
+            guard let group = self.groups[partition: partition],
+                group.leads(self.turn.peers, now: now)
+            else {
                 return []
             }
             return group.indexProgress
@@ -103,7 +105,7 @@ extension Node {
 
     public func transactionReport(now: Instant) -> TransactionReport {
         var held: [TransactionReport.Held] = []
-        for case let group? in self.groups.slots {
+        for case let group? in self.groups.partitions {
             // What the partition decides itself waits for nobody.
             for transaction in group.abandonedTransactions(now: now)
             where transaction.home != group.id {
@@ -135,9 +137,9 @@ extension Node {
 
     public func outboundLag(now: Instant) -> [OutboundLag] {
         var found: [OutboundLag] = []
-        for case let group? in self.groups.slots {
+        for case let group? in self.groups.partitions {
             let ways = group.backlogs
-            guard !ways.isEmpty, let table = group.home.flatMap({ self.catalog.table($0) })
+            guard !ways.isEmpty, let table = self.catalog.table(group.home)
             else { continue }
             for way in ways {
                 let known = found.firstIndex {
@@ -162,9 +164,8 @@ extension Node {
         guard let table = self.catalog.table(named: name) else { return nil }
         var found: [PartitionDigest] = []
         for (position, partition) in self.catalog.partitions(of: table.id).enumerated() {
-            guard let group = self.groups[partition.id], let local = group.partition else {
-                continue
-            }
+            guard let group = self.groups[partition: partition.id] else { continue }
+            let local = group.partition
             found.append(
                 PartitionDigest(
                     id: partition.id,
@@ -194,10 +195,10 @@ extension Node {
         of id: PartitionID
     ) throws(StoreError) -> (keys: [DigestKey], next: KeyBoundary?)? {
         guard let table = self.catalog.map.table(of: id).flatMap({ self.catalog.table($0) }),
-            let group = self.groups[id], group.serves, group.holdsKeys,
-            let partition = group.partition, partition.range.covers(range)
+            let group = self.groups[partition: id], group.serves, group.holdsKeys,
+            group.partition.range.covers(range)
         else { return nil }
-        let slice = try partition.digestEntries(of: range, self.turn.store)
+        let slice = try group.partition.digestEntries(of: range, self.turn.store)
         let keys = slice.entries.map { entry in
             DigestKey(
                 key: entry.key.keyItem(table.schema),
@@ -216,11 +217,11 @@ extension Node {
         guard let table = self.catalog.layout(ofTable: name),
             let key = try? ItemKey(table.schema, keyAttributes: key),
             let placed = self.catalog.map.partition(of: table.id, holding: key.bytes),
-            let group = self.groups[placed.id], group.holdsKeys,
-            group.leads(self.turn.peers, now: now), let partition = group.partition
+            let group = self.groups[partition: placed.id], group.holdsKeys,
+            group.leads(self.turn.peers, now: now)
         else { return nil }
         do throws(StoreError) {
-            return .some(try partition.storedRecord(key, self.turn.store))
+            return .some(try group.partition.storedRecord(key, self.turn.store))
         } catch {
             return nil
         }
@@ -233,9 +234,8 @@ extension Node {
         after number: UInt64,
         max limit: Int
     ) throws(StoreError) -> [LedgerEntry]? {
-        guard let group = self.groups[id], group.serves,
-            let partition = group.partition
-        else { return nil }
+        guard let group = self.groups[partition: id], group.serves else { return nil }
+        let partition = group.partition
         return try partition.conflicts(after: number, max: limit, self.turn.store).map { entry in
             LedgerEntry(
                 number: entry.number,

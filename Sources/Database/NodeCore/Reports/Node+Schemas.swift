@@ -27,7 +27,7 @@ extension Node {
     public var partitionPlaces: [PartitionPlace] {
         self.catalog.tables.flatMap { table in
             self.catalog.partitions(of: table.id).compactMap { partition in
-                guard self.groups[partition.id]?.partition != nil else { return nil }
+                guard self.groups[partition: partition.id] != nil else { return nil }
                 return .init(partition: partition.id, table: table.name, schema: table.schema)
             }
         }

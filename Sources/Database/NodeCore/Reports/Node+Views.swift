@@ -36,7 +36,7 @@ public struct StreamedChanges: Sendable {
 extension Node {
     /// What the stream of a partition tells here; nil where there is none.
     public func streamed(_ partition: PartitionID) throws(StreamReadError) -> StreamedChanges? {
-        guard let group = self.groups[partition], let first = group.shards.first,
+        guard let group = self.groups[partition: partition], let first = group.shards.first,
             let records = try group.streamedRecords()
         else { return nil }
         return StreamedChanges(
@@ -46,7 +46,7 @@ extension Node {
                 return told
             },
             isWhole: first.isFirst,
-            isSealed: group.isSealed || group.partition?.handover?.isEmptied == true
+            isSealed: group.isSealed || group.partition.handover?.isEmptied == true
         )
     }
 
@@ -133,9 +133,9 @@ extension Node {
 
     /// Conflicts on record in the partitions that are led here.
     public var conflictsLed: UInt64 {
-        self.groups.slots.reduce(0) { sum, group in
+        self.groups.partitions.reduce(0) { sum, group in
             guard let group, group.isLeader else { return sum }
-            return sum + (group.partition?.ledger.entries ?? 0)
+            return sum + group.partition.ledger.entries
         }
     }
 

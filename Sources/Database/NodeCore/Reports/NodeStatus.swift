@@ -83,7 +83,8 @@ extension Node {
     public func status(now: Instant) -> NodeStatus {
         var groups = 0
         var leading = 0
-        for case let group? in self.groups.slots where !group.isSealed {
+        for case let group? in self.groups.slots
+        where (group as? PartitionReplica)?.isSealed != true {
             groups += 1
             if group.leads(self.turn.peers, now: now) { leading += 1 }
         }
@@ -137,7 +138,7 @@ extension Node {
                     && changing.contains { $0.region == region || $0.sponsor == region }
             }
         }
-        let led = self.catalog.writers(of: table.id).compactMap { self.groups[$0.id] }
+        let led = self.catalog.writers(of: table.id).compactMap { self.groups[partition: $0.id] }
             .filter(\.serves)
         let lacking = others.filter { replica in
             replica.status != .deleting
@@ -150,14 +151,14 @@ extension Node {
 
     private var greatestStamp: UInt64 {
         var greatest = self.settings.stampsAreHybrid ? self.turn.clocks.hybrid.last : 0
-        for group in self.groups.slots {
-            greatest = max(greatest, group?.partition?.newest.time ?? 0)
+        for group in self.groups.partitions {
+            greatest = max(greatest, group?.partition.newest.time ?? 0)
         }
         return greatest
     }
 
     private func status(of id: PartitionID) -> NodeStatus.Partition {
-        guard let group = self.groups[id] else {
+        guard let group = self.groups[partition: id] else {
             return .init(id: id, members: self.catalog.map.partition(id)?.replicas ?? [])
         }
         let role: String
@@ -178,10 +179,10 @@ extension Node {
             term: group.term.value,
             commit: group.committed.value,
             applied: group.applied.value,
-            items: Int(group.partition?.itemCount ?? 0),
-            bytes: Int(group.partition?.sizeBytes ?? 0),
+            items: Int(group.partition.itemCount),
+            bytes: Int(group.partition.sizeBytes),
             members: configuration.voters + configuration.learners,
-            tombstones: Int(group.partition?.tombstoneCount ?? 0)
+            tombstones: Int(group.partition.tombstoneCount)
         )
     }
 

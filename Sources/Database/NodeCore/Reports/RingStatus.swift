@@ -71,7 +71,7 @@ extension Node {
         awaited.formUnion(self.catalog.moves.underWay.flatMap { $0.target.map(\.node) })
         let voters = self.groups[.catalog]?.members.voters.map(\.node) ?? []
         if !roster.isAtRest { awaited.formUnion(roster.voters.filter { !voters.contains($0) }) }
-        let hosted = self.groups.slots.compactMap { $0?.id == .catalog ? nil : $0 }
+        let hosted = self.groups.partitions.compactMap { $0 }
         return RingStatus(
             layoutVersion: self.settings.layout.version,
             adoptedVersion: roster.layoutVersion,

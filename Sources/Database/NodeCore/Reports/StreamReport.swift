@@ -62,9 +62,9 @@ extension Node {
         _ id: PartitionID,
         now: Instant
     ) -> StreamReport.Part? {
-        guard let group = self.groups[id], group.leadsAlone(self.turn.peers, now: now),
-            let partition = group.partition
+        guard let group = self.groups[partition: id], group.leadsAlone(self.turn.peers, now: now)
         else { return nil }
+        let partition = group.partition
         let shards = partition.streams.all
         let own = shards.filter { $0.stream == stream }
         let keptFor = self.settings.shards.keptFor

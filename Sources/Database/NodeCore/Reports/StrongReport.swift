@@ -37,14 +37,17 @@ public struct StrongReport: Sendable {
         self.gone = strong.voters.filter { global[$0] == nil }
         // The survivor can end a log before its catalog is heard here.
         let isEnded = catalog.partitions(of: table.id).contains {
-            groups[$0.id]?.voterStatus(now: now) != nil && groups[$0.id]?.takesSubmissions == false
+            groups[partition: $0.id]?.voterStatus(now: now) != nil
+                && groups[partition: $0.id]?.takesSubmissions == false
         }
         let isDissolved = global.isLast(catalog.region)
         self.leaving = strong.voters.filter {
             global[$0]?.status == .deleting || $0 == catalog.region && isEnded && !isDissolved
         }
         self.logs = catalog.partitions(of: table.id).map { partition in
-            guard let group = groups[partition.id], group.leads(peers, now: now) else { return nil }
+            guard let group = groups[partition: partition.id], group.leads(peers, now: now) else {
+                return nil
+            }
             if !group.isStrong, isDissolved { return .over }
             return group.voterStatus(now: now).map(Log.shared)
         }

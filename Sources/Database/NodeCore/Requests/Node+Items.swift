@@ -54,7 +54,7 @@ extension Node {
     private mutating func carryOut(
         _ plan: ItemPlan,
         _ key: ItemKey,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ origin: Origin
     ) throws(ServiceError) -> Bool {
         guard case .get(let isConsistent, let projection) = plan.action else {
@@ -71,7 +71,7 @@ extension Node {
         _ key: ItemKey,
         _ isConsistent: Bool,
         _ projection: ProjectionExpression?,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ origin: Origin
     ) throws(ServiceError) {
         try self.gate.admit(.read, at: key, group, self.catalog, now: self.turn.now)
@@ -103,7 +103,9 @@ extension Node {
         )
     }
 
-    mutating func readPage(_ read: RangeRead, _ group: GroupReplica) throws(ServiceError) -> Page {
+    mutating func readPage(_ read: RangeRead, _ group: PartitionReplica) throws(ServiceError)
+        -> Page
+    {
         do throws(StoreError) {
             return try group.page(read, &self.turn)
         } catch {
@@ -131,7 +133,7 @@ extension Node {
     private mutating func write(
         _ plan: ItemPlan,
         _ key: ItemKey,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ origin: Origin
     )
         throws(ServiceError) -> Bool
@@ -144,8 +146,8 @@ extension Node {
         } catch {
             if case .store(let error) = error { throw self.unreadable(error) }
             guard isAlone else { return false }
-            if case .held = error, let table = group.home {
-                self.requests.transactions.count(table) { $0.conflicts += 1 }
+            if case .held = error {
+                self.requests.transactions.count(group.home) { $0.conflicts += 1 }
             }
             throw ServiceError(error, plan)
         }
@@ -193,7 +195,7 @@ extension Node {
         bytes: Int,
         _ indexes: [IndexUnits],
         at key: ItemKey,
-        _ group: GroupReplica
+        _ group: PartitionReplica
     ) {
         let (halfUnits, now) = (Capacity.writeHalfUnits(bytes: bytes), self.turn.now)
         self.gate.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, self.catalog, now: now)
@@ -226,7 +228,7 @@ extension Node {
             let share = try LoadShare(request, table, self.catalog.map)
         else { return self.confirmMissing(operation, origin, retryUntil) }
         guard let group = self.writable(share.partition.id),
-            table.options.globals.allSatisfy({ group.partition?.maintains($0.id) == true })
+            table.options.globals.allSatisfy({ group.partition.maintains($0.id) })
         else {
             let node = self.workNode(for: share.partition)
             return self.send(operation, origin, to: node, retryUntil: retryUntil)
@@ -246,7 +248,7 @@ extension Node {
     /// Proposes what a replica decided.
     mutating func propose(
         _ proposal: Proposal,
-        _ group: GroupReplica
+        _ group: PartitionReplica
     ) throws(ServiceError) -> LogIndex {
         do throws(ProposalError) {
             return try group.propose(proposal, &self.turn)

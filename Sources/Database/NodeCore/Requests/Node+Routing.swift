@@ -181,16 +181,16 @@ extension Node {
     // MARK: Who carries it out
 
     /// The replica here that may answer alone for a partition, or nil; its table may be gone.
-    func answering(_ partition: PartitionID) -> GroupReplica? {
-        guard let group = self.groups[partition], group.partition != nil, !group.isInstalling,
+    func answering(_ partition: PartitionID) -> PartitionReplica? {
+        guard let group = self.groups[partition: partition], !group.isInstalling,
             group.answersStrongly(self.turn.peers, now: self.turn.now)
         else { return nil }
         return group
     }
 
     /// The replica here that may answer a read of a partition's items, or nil.
-    func readable(_ partition: PartitionID, _ isConsistent: Bool) -> GroupReplica? {
-        guard let group = self.groups[partition], group.partition != nil, !group.isInstalling,
+    func readable(_ partition: PartitionID, _ isConsistent: Bool) -> PartitionReplica? {
+        guard let group = self.groups[partition: partition], !group.isInstalling,
             !group.isSealed, !group.hasEnded, group.holdsKeys
         else { return nil }
         if isConsistent || self.settings.leadersAnswerReads || self.settings.isImmediate {
@@ -200,13 +200,13 @@ extension Node {
     }
 
     /// The replica here that leads a partition which takes writes, or nil.
-    func writable(_ partition: PartitionID) -> GroupReplica? {
+    func writable(_ partition: PartitionID) -> PartitionReplica? {
         self.led(partition).flatMap { $0.takesWrites ? $0 : nil }
     }
 
     /// The replica here that leads a partition, or nil; it may not be open yet, or no more.
-    func led(_ partition: PartitionID) -> GroupReplica? {
-        guard let group = self.groups[partition], group.partition != nil, group.serves,
+    func led(_ partition: PartitionID) -> PartitionReplica? {
+        guard let group = self.groups[partition: partition], group.serves,
             !group.isHandingOver, !group.isSealed, !group.hasEnded
         else { return nil }
         return group
@@ -259,13 +259,13 @@ extension Node {
     // MARK: Strong tables
 
     /// Passes a request to the shared log of a partition that is led here.
-    mutating func submit(_ request: StrongDesk.Request, _ group: GroupReplica) {
+    mutating func submit(_ request: StrongDesk.Request, _ group: PartitionReplica) {
         let refusal = self.strong.submit(request, group, &self.gate, self.catalog, &self.turn)
         if let refusal { self.conclude(refusal, group) }
         self.carryOut(group)
     }
 
-    mutating func conclude(_ conclusion: StrongDesk.Conclusion, _ group: GroupReplica?) {
+    mutating func conclude(_ conclusion: StrongDesk.Conclusion, _ group: PartitionReplica?) {
         switch conclusion {
         case .tell(let pending, let index):
             guard let group else { return self.tell(pending) }

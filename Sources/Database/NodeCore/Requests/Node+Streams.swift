@@ -77,7 +77,7 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) -> GroupReplica? {
+    ) -> PartitionReplica? {
         if let group = self.answering(partition.id) { return group }
         let node = self.workNode(for: partition)
         self.send(operation, origin, to: node, retryUntil: retryUntil)

@@ -24,7 +24,7 @@ extension Node {
     }
 
     /// The replica here that may do some work now, or nil.
-    func replica(for work: PartitionWork, _ partition: PartitionID) -> GroupReplica? {
+    func replica(for work: PartitionWork, _ partition: PartitionID) -> PartitionReplica? {
         switch work {
         case .read(_, let isConsistent), .page(_, let isConsistent):
             return self.readable(partition, isConsistent)
@@ -43,7 +43,7 @@ extension Node {
         }
     }
 
-    private mutating func reply(to work: PartitionWork, _ group: GroupReplica) -> WorkReply {
+    private mutating func reply(to work: PartitionWork, _ group: PartitionReplica) -> WorkReply {
         switch work {
         case .read(let keys, let isConsistent):
             return WorkReply(
@@ -66,8 +66,9 @@ extension Node {
     }
 
     /// The leader here of a strong table's partition, for work that passes its shared log.
-    func sharing(_ work: PartitionWork, _ partition: PartitionID) -> GroupReplica? {
-        guard self.features.hasStrongTables, let group = self.groups[partition], group.serves,
+    func sharing(_ work: PartitionWork, _ partition: PartitionID) -> PartitionReplica? {
+        guard self.features.hasStrongTables, let group = self.groups[partition: partition],
+            group.serves,
             group.isStrong
         else { return nil }
         switch work {
@@ -79,7 +80,7 @@ extension Node {
     }
 
     /// Does a transaction's work at the partition's leader.
-    mutating func perform(_ work: TransactionWork, _ group: GroupReplica) -> WorkReply {
+    mutating func perform(_ work: TransactionWork, _ group: PartitionReplica) -> WorkReply {
         if case .prepare(let work) = work,
             group.isStrong || !self.catalog.serves(work.table)
         {
@@ -88,14 +89,14 @@ extension Node {
         }
         let reply = self.gate.perform(work, group, self.catalog, &self.turn)
         if case .noteToken = work { self.requests.tokensNoted.insert(group.id) }
-        if case .transaction(.settled(let decided)) = reply.result, let table = group.home {
-            self.requests.transactions.recovered(decided.map(\.id), table)
+        if case .transaction(.settled(let decided)) = reply.result {
+            self.requests.transactions.recovered(decided.map(\.id), group.home)
         }
         return reply
     }
 
     /// Tells a leader's reply once that may be told.
-    mutating func answer(_ origin: WorkOrigin, _ reply: WorkReply, _ group: GroupReplica) {
+    mutating func answer(_ origin: WorkOrigin, _ reply: WorkReply, _ group: PartitionReplica) {
         // Nobody waits for it.
         if case .peer(_, call: 0) = origin { return }
         switch reply.condition {

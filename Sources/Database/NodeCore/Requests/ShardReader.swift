@@ -21,7 +21,7 @@ struct ShardReader {
         _ name: ShardName,
         of partition: PartitionID,
         from start: ShardIteratorStart,
-        _ group: GroupReplica
+        _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
         func strand(of shard: StreamShard) -> Int? {
             shard.strands.indices.first {
@@ -29,8 +29,9 @@ struct ShardReader {
             }
         }
         guard let shard = group.shards.first(where: { strand(of: $0) != nil }),
-            let place = strand(of: shard), let settled = group.partition?.settled.index
+            let place = strand(of: shard)
         else { throw .shardAbsent }
+        let settled = group.partition.settled.index
         let last = shard.end ?? settled
         let position: StreamPosition
         var since = WallTime(nanoseconds: 0)
@@ -79,9 +80,9 @@ struct ShardReader {
         _ iterator: ShardIterator,
         _ limit: Int,
         of table: TableRecord,
-        _ group: GroupReplica
+        _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
-        let shards = group.partition?.streams.all ?? []
+        let shards = group.partition.streams.all
         let place = Int(iterator.shard >> Self.strandShift)
         let start = iterator.shard & (1 << Self.strandShift - 1)
         guard let shard = shards.first(where: { $0.start == start }), place < shard.strands.count

@@ -62,7 +62,7 @@ extension Requests {
     }
 }
 
-extension GroupReplica {
+extension PartitionReplica {
     /// The last change of an entry that is applied and on disk, if other regions are to get it.
     func owedChange(at index: LogIndex) -> OwedChange? {
         let regions = self.backlogs.map(\.region)

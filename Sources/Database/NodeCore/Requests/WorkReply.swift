@@ -49,7 +49,7 @@ extension WorkReply {
     }
 }
 
-extension GroupReplica {
+extension PartitionReplica {
     /// Proposes what was decided, in order.
     ///
     /// - Returns: the last entry; nil when there was nothing to propose.

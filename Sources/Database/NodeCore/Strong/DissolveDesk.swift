@@ -55,7 +55,9 @@ struct DissolveDesk {
             guard let global = table.global, table.isStrong, !table.isWitness(in: catalog.region)
             else { return false }
             // It may have ended the logs before its catalog was heard here.
-            let named = catalog.partitions(of: table.id).first.flatMap { groups[$0.id]?.survivor }
+            let named = catalog.partitions(of: table.id).first.flatMap {
+                groups[partition: $0.id]?.survivor
+            }
             return named.map { global[$0] == nil } ?? global.lacksSurvivor(in: catalog.region)
         }
         return (self.waiting.compactMap { catalog.table($0.table) } + vacant).compactMap { table in
@@ -67,9 +69,9 @@ struct DissolveDesk {
 
     /// What the voters here have to tell the catalog's leader.
     static func reports(_ catalog: Catalog, _ groups: GroupTable) -> [Message] {
-        groups.slots.compactMap { group in
+        groups.partitions.compactMap { group in
             guard let group, group.survivor == catalog.region,
-                let table = group.home.flatMap(catalog.table), let global = table.global,
+                let table = catalog.table(group.home), let global = table.global,
                 !global.isLast(catalog.region)
             else { return nil }
             let since = global.id.createdAt

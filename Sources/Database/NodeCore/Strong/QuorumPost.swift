@@ -35,10 +35,11 @@ extension QuorumPost {
     }
 
     /// Nil once the catalog has forgotten the partition, or that its table was strong.
-    init?(_ message: QuorumMessage, of group: GroupReplica, _ catalog: Catalog) {
-        guard let position = group.home.flatMap(catalog.position(of:)),
-            let id = catalog.tables[position].global?.id, let keys = group.partition?.range
+    init?(_ message: QuorumMessage, of group: PartitionReplica, _ catalog: Catalog) {
+        guard let position = catalog.position(of: group.home),
+            let id = catalog.tables[position].global?.id
         else { return nil }
+        let keys = group.partition.range
         self.init(table: catalog.tables[position].name, id: id, keys: keys, message: message)
     }
 

@@ -11,21 +11,20 @@ import Throttling
 /// One write of a shared log, carried out in this region.
 struct SharedWrite {
     private let plan: ItemPlan
-    private let outcome: GroupReplica.SharedOutcome
+    private let outcome: PartitionReplica.SharedOutcome
 
     /// Carries out the writes of an entry, and charges them.
     ///
     /// - Returns: nil when the rest has to be tried again.
     static func carryOut(
         _ submission: Submission,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ gate: inout Gate,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> [SharedWrite]? {
-        guard case .writes(let keys, let body) = submission.content, let home = group.home else {
-            return []
-        }
+        guard case .writes(let keys, let body) = submission.content else { return [] }
+        let home = group.home
         var done: [SharedWrite] = []
         guard let shared = try? EntryBody(decoding: body) else {
             // Passed over, it would leave this region unlike those that read it.
@@ -35,7 +34,7 @@ struct SharedWrite {
         gate.capacity.open(home, .write, catalog, turn.now)
         for (offset, (bytes, write)) in zip(keys, shared.writes).enumerated() {
             let key = ItemKey(trusted: bytes)
-            guard let plan = try? ItemPlan(write), group.partition!.range.contains(bytes) else {
+            guard let plan = try? ItemPlan(write), group.partition.range.contains(bytes) else {
                 break
             }
             let stamp = Stamp(time: submission.time + UInt64(offset), region: submission.origin)

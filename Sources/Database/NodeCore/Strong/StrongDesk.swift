@@ -31,7 +31,7 @@ struct StrongDesk {
 
     private struct FencedRead {
         var request: Request
-        var group: GroupReplica
+        var group: PartitionReplica
         /// The store has to show this entry.
         var index: LogIndex
     }
@@ -46,7 +46,7 @@ struct StrongDesk {
     // MARK: Submitting
 
     /// Whether a strong read has to wait for a fence; one that has does not do so again.
-    mutating func holdsBack(readOf group: GroupReplica, _ bug: Bug?) -> Bool {
+    mutating func holdsBack(readOf group: PartitionReplica, _ bug: Bug?) -> Bool {
         guard group.isStrong, bug != .strongReadStaysLocal else { return false }
         defer { self.isFenced = false }
         return !self.isFenced
@@ -57,13 +57,13 @@ struct StrongDesk {
     /// - Returns: what is to be done with a request that is not taken in.
     mutating func submit(
         _ request: Request,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ gate: inout Gate,
         _ catalog: Catalog,
         _ turn: inout Turn
     ) -> Conclusion? {
         guard group.takesSubmissions, !group.isHandingOver,
-            let position = group.home.flatMap(catalog.position(of:))
+            let position = catalog.position(of: group.home)
         else { return .begin(request, isFenced: false) }
         let (keys, writes) = request.writes(catalog.tables[position].schema)
         var content = Submission.Content.fence
@@ -101,7 +101,7 @@ struct StrongDesk {
 
     /// Carries out what is committed of a partition's shared log, as far as there is room.
     mutating func apply(
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ gate: inout Gate,
         _ catalog: Catalog,
         _ turn: inout Turn
@@ -140,7 +140,7 @@ struct StrongDesk {
         self.fencedReads.removeAll { read in
             // Under another leader that entry may be another one.
             let isLost = !read.group.isHosted || !read.group.takesSubmissions
-            guard isLost || read.group.partition!.settled.index >= read.index.value else {
+            guard isLost || read.group.partition.settled.index >= read.index.value else {
                 return false
             }
             conclusions.append(.begin(read.request, isFenced: !isLost))

@@ -18,11 +18,10 @@ enum SuccessionDesk {
         _ turn: inout Turn
     ) -> [LineageReport] {
         var reports = catalog.lineage.underWay.flatMap(\.parents).compactMap { id in
-            groups[id].flatMap { Self.report(ofParent: $0, now: turn.now) }
+            groups[partition: id].flatMap { Self.report(ofParent: $0, now: turn.now) }
         }
         for retired in catalog.lineage.retired {
-            guard let group = groups[retired.id], group.leads(turn.peers, now: turn.now),
-                group.partition != nil
+            guard let group = groups[partition: retired.id], group.leads(turn.peers, now: turn.now)
             else { continue }
             let readers = catalog.streamedTable(retired.home)?.streamReaders ?? []
             let discharge = Discharge(
@@ -39,7 +38,7 @@ enum SuccessionDesk {
         return reports
     }
 
-    static func report(ofParent group: GroupReplica, now: Instant) -> LineageReport? {
+    static func report(ofParent group: PartitionReplica, now: Instant) -> LineageReport? {
         guard let (succession, progress) = group.handoverProgress(now: now) else { return nil }
         let told: LineageReport.Progress =
             switch progress {
@@ -51,17 +50,16 @@ enum SuccessionDesk {
         return .parent(group.id, of: succession, told)
     }
 
-    private static func remains(of group: GroupReplica, _ turn: inout Turn) -> LineageReport.Remains
+    private static func remains(of group: PartitionReplica, _ turn: inout Turn)
+        -> LineageReport.Remains
     {
-        guard group.shards.isEmpty, let partition = group.partition,
-            partition.unarchivedAfter == nil
-        else { return .more }
+        guard group.shards.isEmpty, group.partition.unarchivedAfter == nil else { return .more }
         do throws(StoreError) {
-            if try partition.hasDecisions(turn.store) { return .more }
+            if try group.partition.hasDecisions(turn.store) { return .more }
         } catch {
             turn.failure = error
             return .more
         }
-        return partition.ledger.entries > 0 ? .conflicts : .nothing
+        return group.partition.ledger.entries > 0 ? .conflicts : .nothing
     }
 }

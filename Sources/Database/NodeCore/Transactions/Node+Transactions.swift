@@ -114,7 +114,7 @@ extension Node {
     /// With every tick, what was told of tokens since the last one.
     mutating func recordTokens() {
         for partition in self.requests.tokensNoted.sorted() {
-            let isDone = self.groups[partition]?.recordTokens(&self.turn) ?? true
+            let isDone = self.groups[partition: partition]?.recordTokens(&self.turn) ?? true
             if isDone { self.requests.tokensNoted.remove(partition) }
         }
     }
@@ -129,7 +129,7 @@ extension Node {
         let deadline = self.turn.now + NodeLimits.forwardPatience
         var underWay = self.requests.upkeep
         // Not always the same ones first: some may have to be looked into for long.
-        let slots = self.groups.slots
+        let slots = self.groups.partitions
         let round = Int(self.turn.now.nanoseconds / NodeTiming.reconcileMembers)
         let first = round % max(1, slots.count)
         for case let group? in slots[first...] + slots[..<first] {

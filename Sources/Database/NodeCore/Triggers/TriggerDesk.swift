@@ -100,7 +100,7 @@ struct TriggerDesk {
         var wanted: [TriggerReader] = []
         let triggers = table.streamReaders.filter(\.settings.isEnabled)
         for partition in catalog.writers(of: table.id) {
-            guard let group = groups[partition.id], group.serves else { continue }
+            guard let group = groups[partition: partition.id], group.serves else { continue }
             let done = catalog.lineage.retirement(of: partition.id)?.triggersDone ?? []
             for trigger in triggers where !done.contains(trigger.number) {
                 if var reader = self.reader(trigger.number, partition.id) {
@@ -132,7 +132,7 @@ struct TriggerDesk {
     }
 
     /// Whether a trigger has had all changes of a retired partition that is led here.
-    func isDone(_ trigger: Trigger, in group: GroupReplica) -> Bool {
+    func isDone(_ trigger: Trigger, in group: PartitionReplica) -> Bool {
         self.reader(trigger.number, group.id)?.isDone(group)
             ?? !group.shards.contains(where: trigger.reads)
     }
@@ -148,7 +148,7 @@ struct TriggerDesk {
     ) {
         for place in self.readers.indices {
             let partition = self.readers[place].partition
-            guard let group = groups[partition], group.serves,
+            guard let group = groups[partition: partition], group.serves,
                 let table = catalog.table(streamedBy: partition)
             else { continue }
             do throws(StreamReadError) {
@@ -303,7 +303,7 @@ struct TriggerDesk {
 
     private mutating func record(
         _ place: Int,
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ catalog: UInt64,
         _ turn: inout Turn
     ) {
@@ -344,11 +344,11 @@ struct TriggerDesk {
     {
         self.readers.compactMap { reader in
             guard let table = catalog.table(streamedBy: reader.partition) else { return nil }
-            let group = groups[reader.partition]
+            let group = groups[partition: reader.partition]
             return TriggerReport(
                 reader,
                 id: reader.trigger.id(in: self.region, table.id),
-                isBehind: reader.read.entry <= group?.partition?.settled.index ?? 0,
+                isBehind: reader.read.entry <= group?.partition.settled.index ?? 0,
                 isCurrent: Self.isCurrent(reader.partition, groups, peers, now: now)
             )
         } + self.finished(catalog, groups, peers, now: now)
@@ -359,13 +359,13 @@ struct TriggerDesk {
         -> [TriggerReport]
     {
         catalog.lineage.retired.flatMap { retired -> [TriggerReport] in
-            guard let group = groups[retired.id], group.leads(peers, now: now),
+            guard let group = groups[partition: retired.id], group.leads(peers, now: now),
                 let table = catalog.streamedTable(retired.home)
             else { return [] }
             return table.streamReaders
                 .filter { $0.settings.isEnabled && retired.triggersDone.contains($0.number) }
                 .map { trigger in
-                    let state = group.partition?.readers[trigger.number]?.state ?? []
+                    let state = group.partition.readers[trigger.number]?.state ?? []
                     return TriggerReport(
                         id: trigger.id(in: self.region, table.id),
                         partition: retired.id,

@@ -77,7 +77,7 @@ public struct TriggerReader: Sendable {
 
     /// Reads what has come in, a few pages at most.
     mutating func read(
-        _ group: GroupReplica,
+        _ group: PartitionReplica,
         _ table: TableRecord,
         in region: String,
         _ clocks: Clocks
@@ -125,14 +125,14 @@ public struct TriggerReader: Sendable {
         return true
     }
 
-    private func firstUnread(of group: GroupReplica) -> StreamShard? {
+    private func firstUnread(of group: PartitionReplica) -> StreamShard? {
         group.shards.first { shard in
             self.trigger.reads(shard) && shard.end.map { self.read.entry < $0 } != false
         }
     }
 
     /// The shard to read from; the next one only once all of this one is done with.
-    private mutating func nextShard(_ group: GroupReplica) -> StreamShard? {
+    private mutating func nextShard(_ group: PartitionReplica) -> StreamShard? {
         let next = self.firstUnread(of: group)
         guard let next, next.start != self.shard?.start else { return next }
         guard self.lanes.allSatisfy(\.isEmpty) else { return nil }
@@ -285,7 +285,7 @@ public struct TriggerReader: Sendable {
     }
 
     /// Whether all changes of a closed partition are done with, so that no leader tells any again.
-    func isDone(_ group: GroupReplica) -> Bool {
+    func isDone(_ group: PartitionReplica) -> Bool {
         let hasMore = self.firstUnread(of: group) != nil
         let isRecorded = self.passesOverUntil != nil || self.seen <= self.recorded.position
         return !hasMore && self.lanes.allSatisfy(\.isEmpty) && isRecorded
@@ -315,7 +315,7 @@ public struct TriggerReader: Sendable {
 
 extension TriggerReader {
     /// Begins in a partition that has come to be led here; nil while its stream is not open yet.
-    init?(_ trigger: Trigger, _ group: GroupReplica) throws(StreamReadError) {
+    init?(_ trigger: Trigger, _ group: PartitionReplica) throws(StreamReadError) {
         if let place = group.place(of: trigger.number) {
             self.init(trigger, group.id, at: place.position, state: place.state)
             return
@@ -337,7 +337,7 @@ extension TriggerReader {
         // Older changes may follow, which the reader passes over.
         let place = try group.position(inShard: shard.start, at: time).position
         self.init(trigger, group.id, at: place, state: [])
-        if trigger.start == .latest { self.passesOverUntil = group.partition?.settled.index }
+        if trigger.start == .latest { self.passesOverUntil = group.partition.settled.index }
     }
 }
 

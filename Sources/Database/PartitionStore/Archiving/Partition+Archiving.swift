@@ -5,11 +5,11 @@ public import Primitives
 extension Partition {
     /// What goes into the log for a proposal: with its moment, if it changes what is archived.
     public mutating func payload(of proposal: Proposal, _ clocks: borrowing Clocks) -> [UInt8] {
-        guard self.proposedArchiving.id != nil, !proposal.changes.isEmpty,
+        guard self.pending.archiving.id != nil, !proposal.changes.isEmpty,
             Command.changesItems(proposal.payload)
         else { return proposal.payload }
         let decidedAt = self.bug == .partsCountApart ? nil : proposal.decidedAt
-        let moment = self.proposedArchiving.issue(now: clocks.exact, decidedAt: decidedAt)
+        let moment = self.pending.archiving.issue(now: clocks.exact, decidedAt: decidedAt)
         return Command.dated(proposal.payload, moment)
     }
 
@@ -18,7 +18,7 @@ extension Partition {
     /// An MRSC write may be acknowledged in one region long before another region applies it.
     public func backdated(_ proposal: Proposal, to time: WallTime) -> Proposal {
         var proposal = proposal
-        proposal.decidedAt = max(time, self.proposedArchiving.latest)
+        proposal.decidedAt = max(time, self.pending.archiving.latest)
         return proposal
     }
 
@@ -30,11 +30,11 @@ extension Partition {
     /// is, or will be.
     public func proposal(archive wanted: UInt64?, catalog: UInt64, _ clocks: Clocks) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
-        let present = self.proposedArchiving
+        let present = self.pending.archiving
         guard present.id != wanted, catalog >= present.catalog else { return nil }
         // Heirs get theirs from their parents, and those begin none once they are closed.
-        let id = self.proposedStage == .open ? wanted : nil
-        guard self.proposedStage != .inheriting, id != present.id else { return nil }
+        let id = self.pending.stage == .open ? wanted : nil
+        guard self.pending.stage != .inheriting, id != present.id else { return nil }
         return self.proposal(.switched(id, catalog: catalog, at: clocks.exact))
     }
 
@@ -44,11 +44,11 @@ extension Partition {
     /// The instants of another leader's marks may be from before the machine was started, and how
     /// old one is from before it slept the monotonic clock does not tell.
     public func nextWatermark(_ clocks: Clocks, leadingSince: Instant) -> WallTime {
-        let present = self.proposedArchiving.watermark
-        guard self.proposedStage == .open else { return present }
+        let present = self.pending.archiving.watermark
+        guard self.pending.stage == .open else { return present }
         let first = max(leadingSince, clocks.hybrid.exactSince)
         var age: Nanoseconds = 0
-        for prepared in self.proposedMarks.transactions where self.bug != .watermarkPassesMarks {
+        for prepared in self.pending.marks.transactions where self.bug != .watermarkPassesMarks {
             guard (first...max(first, clocks.now)).contains(prepared.since) else {
                 return present
             }

@@ -24,13 +24,13 @@ extension Partition {
         rest.readers = self.readers
         rest.streamed = self.streamed
         rest.isLeading = self.isLeading
-        rest.proposedStreams = self.proposedStreams
-        rest.proposedStreamedAt = self.proposedStreamedAt
+        rest.pending.streams = self.pending.streams
+        rest.pending.streamedAt = self.pending.streamedAt
         rest.bug = self.bug
         rest.recorder = self.recorder
         // One that was closed stays so: heirs may serve by now.
         rest.stage = self.stage
-        rest.proposedStage = self.proposedStage
+        rest.pending.stage = self.pending.stage
         rest.dirty = [.readers, .succession]
         self = rest
     }

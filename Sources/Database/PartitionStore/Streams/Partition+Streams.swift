@@ -25,7 +25,7 @@ extension Partition {
         return StreamPart(
             event: event,
             // Clocks may be set back, also by another leader's being behind.
-            at: max(clocks.wall, self.proposedStreamedAt),
+            at: max(clocks.wall, self.pending.streamedAt),
             former: showsFormer ? old.map { FormerImage($0, before: new) } : nil
         )
     }
@@ -75,10 +75,10 @@ extension Partition {
         _ clocks: Clocks
     ) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
-        let shards = self.proposedStreams
+        let shards = self.pending.streams
         let isToSeal = seals && !shards.isSealed
-        guard self.proposedStage != .inheriting else { return nil }
-        let wanted = seals || shards.isSealed || self.proposedStage == .closed ? nil : wanted
+        guard self.pending.stage != .inheriting else { return nil }
+        let wanted = seals || shards.isSealed || self.pending.stage == .closed ? nil : wanted
         guard wanted != nil || !shards.all.isEmpty || isToSeal else { return nil }
         var command = StreamCommand(at: clocks.wall, catalog: max(catalog, shards.catalog))
         let open = shards.open

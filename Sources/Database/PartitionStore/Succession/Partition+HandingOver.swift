@@ -38,7 +38,7 @@ extension Partition {
 
     /// Whether a command may go into the log at the stage that the log has reached.
     public func admits(_ proposal: Proposal) -> Bool {
-        switch self.proposedStage {
+        switch self.pending.stage {
         case .open: true
         case .inheriting: proposal.inherited != nil
         case .closed:
@@ -47,11 +47,6 @@ extension Partition {
                 && proposal.transaction?.marked.isEmpty != false
                 || self.bug == .parentOwnsOn || self.bug == .splitForgetsMark
         }
-    }
-
-    mutating func proposed(_ command: HandoverCommand, at index: UInt64) {
-        command.follow(&self.proposedHandover, at: index)
-        if case .closed = command { self.proposedStage = .closed }
     }
 
     mutating func apply(_ command: HandoverCommand, at index: UInt64, _ store: any Store) {
@@ -84,7 +79,7 @@ extension Partition {
         self.localCounts = self.localCounts.map { _ in LocalIndexCounts() }
         self.outbound = []
         self.indexes = []
-        self.proposedIndexes = []
+        self.pending.indexes = []
         self.dirty.formUnion([.locals, .outbound, .indexes])
     }
 
@@ -92,7 +87,7 @@ extension Partition {
     ///
     /// - Throws: what the store answered.
     public func hasDecisions(_ store: any Store) throws(StoreError) -> Bool {
-        var isFound = !self.notes.isEmpty
+        var isFound = !self.pending.notes.isEmpty
         try store.scan(
             .transaction,
             from: PartitionKeys.decisions(self.id),

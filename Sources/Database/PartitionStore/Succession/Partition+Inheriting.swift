@@ -62,7 +62,7 @@ extension Partition {
         precondition(self.isLeading, "only a leader decides")
         let (parent, upTo) = (bequest.portion.parent, max(1, bequest.upTo))
         if self.stage != .inheriting || upTo <= self.portions.upTo(parent) { return .duplicate }
-        if upTo <= self.proposedPortions.upTo(parent) { return .underWay }
+        if upTo <= self.pending.portions.upTo(parent) { return .underWay }
         var command = InheritCommand(portion: bequest.portion)
         var collections: [[UInt8]: UInt64] = [:]
         for item in bequest.items {
@@ -197,7 +197,7 @@ extension Partition {
             self.dirty.insert(.archiving)
         }
         self.dirty.formUnion([.inbound, .fences, .outbound, .indexes, .streams, .readers])
-        if self.isLeading { self.proposeFromApplied() }
+        if self.isLeading { self.pending.rebase(on: self) }
         self.refreshIndexKeyNames()
     }
 

@@ -28,15 +28,15 @@ public enum MarksEvaluated: Sendable {
 extension Partition {
     /// Transactions with marks that nobody has lifted for so long.
     public func abandonedTransactions(now: Instant, age: Nanoseconds) -> [PreparedTransaction] {
-        guard !self.proposedMarks.isEmpty else { return [] }
-        return self.proposedMarks.transactions.filter {
+        guard !self.pending.marks.isEmpty else { return [] }
+        return self.pending.marks.transactions.filter {
             // After a restart of the machine its clock begins anew.
             $0.since > now || now.since($0.since) >= age
         }
     }
 
     /// Whether nothing is undecided here.
-    public var isFreeOfMarks: Bool { self.marks.isEmpty && self.proposedMarks.isEmpty }
+    public var isFreeOfMarks: Bool { self.marks.isEmpty && self.pending.marks.isEmpty }
 
     /// Carries out what a transaction has marked here.
     ///
@@ -55,14 +55,14 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> MarksEvaluated {
         precondition(self.isLeading, "only a leader decides")
-        let others = self.bug == .commitOfAnother ? self.proposedMarks.transactions.first : nil
-        guard let prepared = self.proposedMarks[id] ?? others else { return .absent }
-        var changes = Changes(after: self.proposedTotals)
+        let others = self.bug == .commitOfAnother ? self.pending.marks.transactions.first : nil
+        guard let prepared = self.pending.marks[id] ?? others else { return .absent }
+        var changes = Changes(after: self.pending.totals)
         if let note { self.add(note, on: id, writes: writes, to: &changes.command, clocks) }
         var proposals: [Proposal] = []
         var stamps: [Stamp?] = []
         for key in prepared.keys {
-            guard let mark = self.proposedMarks[key] else { continue }
+            guard let mark = self.pending.marks[key] else { continue }
             changes.command.lifted.append(key)
             var stamp: Stamp?
             if let change = Change(key, mark) {
@@ -116,7 +116,7 @@ extension Partition {
     ) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         var command = TransactionCommand()
-        command.lifted = self.proposedMarks[id]?.keys ?? []
+        command.lifted = self.pending.marks[id]?.keys ?? []
         if isOnRecord {
             let decision = TransactionDecision(isCommitted: false, at: RecordedAt(clocks))
             command.notes.append(

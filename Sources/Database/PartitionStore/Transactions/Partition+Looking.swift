@@ -49,7 +49,8 @@ extension Partition {
             bytes += record?.size ?? 0
             guard bytes <= bytesMax else { return nil }
             let version: ItemVersion =
-                record.map { .stamped($0.stamp) } ?? .absent(lastRemoval: self.removals[key])
+                record.map { .stamped($0.stamp) }
+                ?? .absent(lastRemoval: self.pending.removals[key])
             var sight = ItemSight(image: record?.image, version: version)
             sight.origin = record?.origin
             sights.append(sight)
@@ -58,8 +59,8 @@ extension Partition {
     }
 
     private func isInTransition(_ key: ItemKey) -> Bool {
-        if self.marks[key] != nil || self.proposedMarks[key] != nil { return true }
-        guard let entry = self.overlay[key] else { return false }
+        if self.marks[key] != nil || self.pending.marks[key] != nil { return true }
+        guard let entry = self.pending.items[key] else { return false }
         // A removal does not tell whose it is.
         return entry.value?.transaction != nil || entry.value == nil
     }
@@ -100,7 +101,7 @@ extension Partition {
                 let decision = try TransactionDecision(Array(value))
                 // What is not carried out here yet rests on the record.
                 if let id = PartitionKeys.transaction(key[...]), decision.at.isOld(clocks),
-                    self.proposedMarks[id] == nil
+                    self.pending.marks[id] == nil
                 {
                     if decision.others.isEmpty {
                         command.notes.append(.init(key: key, value: nil))
@@ -121,7 +122,7 @@ extension Partition {
     /// The command that forgets committed transactions of which nobody has marks any more.
     public func proposal(forgetting ids: [TransactionID]) -> Proposal {
         var command = TransactionCommand()
-        command.notes = ids.filter { self.proposedMarks[$0] == nil }
+        command.notes = ids.filter { self.pending.marks[$0] == nil }
             .map { .init(key: PartitionKeys.decision(self.id, $0), value: nil) }
         return command.proposal
     }

@@ -67,7 +67,7 @@ extension Partition {
                 // A use that came to nothing leaves its record, and no marks.
                 let counts =
                     isRunning
-                    ? self.proposedMarks[record.transaction] != nil
+                    ? self.pending.marks[record.transaction] != nil
                     : !record.at.isOld(clocks)
                 if counts { return .used(record, isRunning: isRunning) }
             }
@@ -118,7 +118,7 @@ extension Partition {
         _ clocks: Clocks,
         _ store: any Store
     ) throws(WriteError) -> Judgement {
-        if let mark = self.proposedMarks[action.key], mark.transaction.id != share.transaction.id {
+        if let mark = self.pending.marks[action.key], mark.transaction.id != share.transaction.id {
             throw .held(by: mark.transaction.id)
         }
         let judgement = try self.judge(action, store)
@@ -184,7 +184,7 @@ extension Partition {
             .refused(share.actions.map { _ in .impossible(error) }, dependsOn: nil)
         }
         guard total <= TransactionLimits.shareBytes else { return refused(.shareTooLarge) }
-        guard self.proposedMarks.bytes + total <= Marks.bytesMax else {
+        guard self.pending.marks.bytes + total <= Marks.bytesMax else {
             return refused(.tooManyMarks)
         }
         return .proposals(proposals, judged.map(\.outcome))
@@ -197,7 +197,7 @@ extension Partition {
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(StoreError) -> ShareEvaluated {
-        var changes = Changes(after: self.proposedTotals)
+        var changes = Changes(after: self.pending.totals)
         var outcomes: [WriteOutcome] = []
         let writes = zip(share.actions, judged).count { !$0.isCheck && $1.changesItem }
         let transaction = TransactionTag(share.transaction.id, writes: UInt8(clamping: writes))

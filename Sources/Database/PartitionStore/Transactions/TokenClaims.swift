@@ -88,12 +88,12 @@ extension Partition {
         {
             return known.fingerprint
         }
-        return self.tokenClaims.claim(use, by: transaction, now: clocks.now)
+        return self.pending.tokenClaims.claim(use, by: transaction, now: clocks.now)
     }
 
     /// A transaction used the token: requests with other items look here.
     public mutating func note(_ use: TokenUse, by transaction: TransactionID) {
-        self.tokenClaims.note(use, by: transaction)
+        self.pending.tokenClaims.note(use, by: transaction)
     }
 
     /// The command that puts such uses on record, but for those that are; nil when there are none.
@@ -105,7 +105,7 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
         var command = TransactionCommand()
-        let notes = self.tokenClaims.notes.prefix(1_024)
+        let notes = self.pending.tokenClaims.notes.prefix(1_024)
         for (use, id) in notes where try self.use(of: use.token, store)?.transaction != id {
             command.notes.append(self.note(of: use, by: id, readUnits: [], clocks))
         }
@@ -113,12 +113,14 @@ extension Partition {
     }
 
     /// So many are in the log, or were already.
-    public mutating func noted(_ count: Int) { self.tokenClaims.noted(count) }
+    public mutating func noted(_ count: Int) { self.pending.tokenClaims.noted(count) }
 
-    public mutating func forgetOldClaims(now: Instant) { self.tokenClaims.forgetOld(now: now) }
+    public mutating func forgetOldClaims(now: Instant) {
+        self.pending.tokenClaims.forgetOld(now: now)
+    }
 
     /// The request that claimed the token did not happen.
     public mutating func release(_ use: TokenUse, by transaction: TransactionID) {
-        self.tokenClaims.release(use, by: transaction)
+        self.pending.tokenClaims.release(use, by: transaction)
     }
 }

@@ -196,7 +196,7 @@ extension Partition {
 
     /// The latest value of a record, proposed or stored.
     private func note(_ key: [UInt8], _ store: any Store) throws(StoreError) -> [UInt8]? {
-        if let entry = self.notes[key] { return entry.value }
+        if let entry = self.pending.notes[key] { return entry.value }
         return try store.get(.transaction, key)
     }
 }

@@ -25,7 +25,7 @@ enum FeedState: Equatable {
     case done
 }
 
-extension GroupReplica {
+extension PartitionReplica {
     /// Somebody is there to take a part in.
     public func partDeparts(_ origin: FeedOrigin) {
         guard let index = origin.index else { return self.noteShare(.waiting, origin) }

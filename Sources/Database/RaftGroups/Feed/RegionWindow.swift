@@ -45,7 +45,7 @@ extension GroupTable {
     /// Counts anew what is under way: only whoever sent last may have gone beyond the window.
     public func checkWindows(bytesMax: Int) -> [String] {
         var ways: [(all: Int, most: Int)] = []
-        for case let group? in self.slots {
+        for case let group? in self.partitions {
             for reader in group.feed.regions {
                 let (rank, bytes) = (Int(reader.region.rank), reader.bytesUnderWay)
                 while ways.count <= rank { ways.append((0, 0)) }
@@ -62,7 +62,7 @@ extension GroupTable {
     /// What is under way is counted anew: readers end in many ways, and none gives its share back.
     public func tickRegions(_ turn: inout Turn) {
         turn.regionWindow.forget()
-        for case let group? in self.slots {
+        for case let group? in self.partitions {
             for place in group.feed.regions.indices {
                 group.feed.regions[place].counted = 0
                 turn.regionWindow.count(&group.feed.regions[place])

@@ -261,7 +261,7 @@ final class World {
             // Moved out, not copied.
             var event = Event.tick
             swap(&event, &events[place])
-            let isTaken = process.loop.take(event, now: self.uptime, wall: wall)
+            let isTaken = process.loop.offer(event, now: self.uptime, wall: wall)
             if !isTaken, case .operation(_, .client(let id)) = event {
                 self.answered(machine, id, .failure(.internalServer))
             }

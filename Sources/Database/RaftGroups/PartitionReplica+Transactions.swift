@@ -7,7 +7,7 @@ import Raft
 /// The replica's part in transactions.
 ///
 /// As with single writes, what a decision wants to be proposed is proposed at once.
-extension GroupReplica {
+extension PartitionReplica {
     /// Decides whether a transaction can do what it wants here.
     public func evaluate(
         _ share: TransactionShare,
@@ -16,7 +16,7 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) throws(StoreError) -> ShareEvaluated {
             try partition.evaluate(share, &turn.clocks, turn.store)
         }
-        return try decide(&self.partition!)
+        return try decide(&self.partition)
     }
 
     /// Carries out what a transaction has marked here.
@@ -37,7 +37,7 @@ extension GroupReplica {
                 turn.store
             )
         }
-        return try decide(&self.partition!)
+        return try decide(&self.partition)
     }
 
     /// Lifts what a transaction has marked here; nil when there is nothing to do.
@@ -49,7 +49,7 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) -> Proposal? {
             partition.evaluate(cancelling: id, isOnRecord: isOnRecord, turn.clocks)
         }
-        return decide(&self.partition!)
+        return decide(&self.partition)
     }
 
     /// Whose a token is; the request that asks claims it if it is nobody's.
@@ -58,11 +58,11 @@ extension GroupReplica {
         by transaction: TransactionID,
         _ turn: Turn
     ) throws(StoreError) -> UInt64 {
-        try self.partition!.claim(use, by: transaction, turn.clocks, turn.store)
+        try self.partition.claim(use, by: transaction, turn.clocks, turn.store)
     }
 
     public func release(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition!.release(use, by: transaction)
+        self.partition.release(use, by: transaction)
     }
 
     /// What was decided about a transaction whose home this is; nil while it is open.
@@ -73,12 +73,12 @@ extension GroupReplica {
         func read(_ partition: inout Partition) throws(StoreError) -> TransactionDecision? {
             try partition.decision(on: id, turn.store)
         }
-        return try read(&self.partition!)
+        return try read(&self.partition)
     }
 
     /// A transaction used the token; put on record by ``recordTokens(_:)``.
     public func note(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition!.note(use, by: transaction)
+        self.partition.note(use, by: transaction)
     }
 
     /// Puts on record which tokens were used.
@@ -93,10 +93,10 @@ extension GroupReplica {
         guard self.serves else { return true }
         do throws(StoreError) {
             while true {
-                let (count, proposal) = try decide(&self.partition!)
+                let (count, proposal) = try decide(&self.partition)
                 guard count > 0 else { return true }
                 if let proposal, (try? self.propose(proposal, &turn)) == nil { return false }
-                self.partition!.noted(count)
+                self.partition.noted(count)
             }
         } catch {
             turn.failure = error
@@ -109,7 +109,7 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) -> Proposal {
             partition.proposal(forgetting: ids)
         }
-        return decide(&self.partition!)
+        return decide(&self.partition)
     }
 
     public func look(
@@ -120,7 +120,7 @@ extension GroupReplica {
         func look(_ partition: inout Partition) throws(StoreError) -> [ItemSight?]? {
             try partition.look(at: keys, bytesMax: bytesMax, turn.store)
         }
-        let sights = try look(&self.partition!)
+        let sights = try look(&self.partition)
         for sight in sights ?? [] { turn.shown(sight?.origin) }
         return sights
     }
@@ -132,8 +132,8 @@ extension GroupReplica {
 
     /// Transactions whose marks are so old that their coordinator may be gone.
     public func abandonedTransactions(now: Instant) -> [PreparedTransaction] {
-        func ask(_ partition: inout Partition?) -> [PreparedTransaction] {
-            partition?.abandonedTransactions(now: now, age: GroupTiming.markPatience) ?? []
+        func ask(_ partition: inout Partition) -> [PreparedTransaction] {
+            partition.abandonedTransactions(now: now, age: GroupTiming.markPatience)
         }
         return self.serves ? ask(&self.partition) : []
     }
@@ -144,12 +144,10 @@ extension GroupReplica {
     public func forgetTransactions(
         _ turn: inout Turn
     ) -> [(id: TransactionID, decision: TransactionDecision)] {
-        guard self.serves, self.records.nextAt <= turn.now, self.partition != nil else {
-            return []
-        }
-        self.partition!.forgetOldClaims(now: turn.now)
+        guard self.serves, self.records.nextAt <= turn.now else { return [] }
+        self.partition.forgetOldClaims(now: turn.now)
         do throws(StoreError) {
-            let found = try self.partition!.forgettable(
+            let found = try self.partition.forgettable(
                 after: self.records.after,
                 turn.clocks,
                 turn.store

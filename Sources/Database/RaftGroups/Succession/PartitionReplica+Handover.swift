@@ -6,7 +6,7 @@ import Raft
 
 /// A partition that is split or merged: its leader copies it to its heirs, follows the log, closes,
 /// and passes on the rest.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: What the catalog says
 
     /// Of a replica that is new here.
@@ -23,25 +23,31 @@ extension GroupReplica {
     }
 
     /// Indexes and regions have all of it, as the catalog or its own log says.
-    var isSpent: Bool { self.kin.isDischarged || self.partition?.handover?.isEmptied == true }
+    var isSpent: Bool { self.kin.isDischarged || self.partition.handover?.isEmptied == true }
 
     /// Makes the partition's own record, and the reader, what the catalog wants.
     func openHandover(_ turn: inout Turn) {
-        guard self.serves, !self.isSealed, let partition = self.partition, partition.isLeading
+        guard self.serves, !self.isSealed, self.partition.isLeading
         else { return self.feed.heirs = nil }
+        let partition = self.partition
         if let command = self.nextStep(partition) {
             _ = try? self.propose(partition.proposal(command), &turn)
         }
         guard let handover = partition.handover, handover.succession == self.kin.succession,
-            partition.proposedHandover?.start == handover.start
+            partition.pending.handover?.start == handover.start
         else { return self.feed.heirs = nil }
         guard self.feed.heirs?.start != handover.start else { return }
         self.feed.heirs = HeirReader(handover, now: turn.now)
     }
 
+    /// Proposes the last entry of a split or merge again, in case the log rejected it.
+    public func resumeHandover(_ turn: inout Turn) {
+        if self.partition.handover?.isEmptied == false { self.openHandover(&turn) }
+    }
+
     private func nextStep(_ partition: Partition) -> HandoverCommand? {
-        let record = partition.proposedHandover
-        switch partition.proposedStage {
+        let record = partition.pending.handover
+        switch partition.pending.stage {
         case .inheriting: return nil
         case .closed: return self.kin.isDischarged && record?.isEmptied == false ? .emptied : nil
         case .open:
@@ -56,7 +62,8 @@ extension GroupReplica {
 
     /// Goes on with whatever a split or a merge asks of this leader.
     public func feedHeirs(_ turn: inout Turn) {
-        guard self.serves, let stage = self.partition?.stage else { return }
+        guard self.serves else { return }
+        let stage = self.partition.stage
         if self.stageFollowed != stage { self.openReaders(&turn) } else { self.openHandover(&turn) }
         guard let reader = self.feed.heirs, reader.phase != .handedOver else { return }
         turn.schedule.lookAgain(self)
@@ -73,26 +80,25 @@ extension GroupReplica {
                 sequence: flight.sequence,
                 part: number
             )
-            turn.ask(.feed(origin, .bequest(part.share), part.heir))
+            turn.ask(.feed(origin, .bequest(part.share), part.heir, self))
         }
     }
 
     /// Closes only when the heirs have just answered: from then on the keys are served by nobody
     /// until they have the rest.
     private func closeOrRecord(_ reader: HeirReader, _ turn: inout Turn) {
-        guard reader.phase == .following, self.partition?.proposedStage == .open else { return }
+        guard reader.phase == .following, self.partition.pending.stage == .open else { return }
         let isHeard = reader.heardAt.map { turn.now.since($0) <= GroupTiming.bequestRest } == true
         if self.kin.isClosing, reader.isCaughtUp, isHeard,
             self.recordTokens(&turn),
-            let closing = self.partition?.closingProposal(cursor: reader.read, turn.clocks)
+            let closing = self.partition.closingProposal(cursor: reader.read, turn.clocks)
         {
             _ = try? self.propose(closing, &turn)
             return
         }
         let isDue = turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
         guard reader.recorded.map({ isDue && reader.read > $0 + 1 }) ?? true,
-            let proposal = self.partition?.proposal(.moved(upTo: reader.read)),
-            (try? self.propose(proposal, &turn)) != nil
+            (try? self.propose(self.partition.proposal(.moved(upTo: reader.read)), &turn)) != nil
         else { return }
         self.feed.heirs?.recorded = reader.read
         self.feed.heirs?.recordedAt = turn.now
@@ -102,10 +108,11 @@ extension GroupReplica {
     ///
     /// Without a change the heirs are asked all the same, to know that they are there.
     private func depart(_ reader: HeirReader, _ turn: inout Turn) throws(StoreError) {
-        guard let partition = self.partition,
-            partition.stage == .closed
-                || partition.proposedStage == .open && reader.restsUntil <= turn.now
+        guard
+            self.partition.stage == .closed
+                || self.partition.pending.stage == .open && reader.restsUntil <= turn.now
         else { return }
+        let partition = self.partition
         let bequest: Bequest
         var next = HeirReader.Phase.following
         if case .copying(let position) = reader.phase {
@@ -182,12 +189,12 @@ extension GroupReplica {
         let progress = self.handoverProgress(now: turn.now)?.1
         guard progress != reader.told else { return }
         self.feed.heirs?.told = progress
-        turn.ask(.progressed)
+        turn.ask(.progressed(self))
     }
 
     /// Decides what a parent sends this heir.
     public func evaluate(_ bequest: Bequest, _ turn: Turn) throws(StoreError) -> BatchEvaluated {
-        try self.partition!.evaluate(bequest, turn.store)
+        try self.partition.evaluate(bequest, turn.store)
     }
 
     // MARK: Progress
@@ -201,23 +208,21 @@ extension GroupReplica {
         }
         guard reader.isCaughtUp else { return (reader.succession, .copying) }
         guard self.abandonedTransactions(now: now).isEmpty else { return nil }
-        let isFree = self.partition?.isFreeOfMarks == true || self.raft.bug == .splitForgetsMark
+        let isFree = self.partition.isFreeOfMarks || self.raft.bug == .splitForgetsMark
         let isDrained = self.kin.isDraining && isFree
         return (reader.succession, isDrained ? .drained : .caughtUp)
     }
 
     /// Of a closed partition: every index has all of it.
     public var hasFedIndexes: Bool {
-        guard let partition = self.partition, let closedAt = partition.handover?.closedAt else {
-            return false
-        }
-        return partition.indexes.allSatisfy { self.feed.hasFed($0.id, through: closedAt) }
+        guard let closedAt = self.partition.handover?.closedAt else { return false }
+        return self.partition.indexes.allSatisfy { self.feed.hasFed($0.id, through: closedAt) }
     }
 
     /// The same of other regions; one that leaves the table may stay after all.
     public var hasFedRegions: Bool {
         if self.raft.bug == .parentDropsBacklog { return true }
-        return self.partition?.stage == .closed && !self.readers.isBeingLeft
+        return self.partition.stage == .closed && !self.readers.isBeingLeft
             && self.regionsToFeed.allSatisfy { self.hasPassedOnAll(to: $0.region, $0.joined) }
     }
 }

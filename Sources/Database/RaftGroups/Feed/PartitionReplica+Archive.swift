@@ -9,19 +9,20 @@ import Raft
 ///
 /// The leader raises the watermark by a log entry now and then, which also puts on record how far
 /// the vault is, and writes a block once that entry is applied.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: Who reads
 
     /// Makes the partition's own record, and the reader, what the catalog wants.
     func openArchive(_ turn: inout Turn) {
-        guard self.serves, !self.isSealed, let partition = self.partition, partition.isLeading
+        guard self.serves, !self.isSealed, self.partition.isLeading
         else { return self.feed.archive = nil }
+        let partition = self.partition
         let wanted = self.readers.archive
         let version = self.readers.version
         if let proposal = partition.proposal(archive: wanted?.id, catalog: version, turn.clocks) {
             _ = try? self.propose(proposal, &turn)
         }
-        guard let id = partition.archiving.id, id == self.partition?.proposedArchiving.id,
+        guard let id = partition.archiving.id, id == self.partition.pending.archiving.id,
             let cursor = partition.unarchivedAfter
         else { return self.feed.archive = nil }
         var reader = self.feed.archive ?? ArchiveReader(id: id, stored: cursor)
@@ -33,7 +34,7 @@ extension GroupReplica {
 
     /// Whether ``tendArchive(_:)`` may have anything to do.
     public var isArchived: Bool {
-        self.readers.archive != nil || self.partition?.archiving.id != nil
+        self.readers.archive != nil || self.partition.archiving.id != nil
     }
 
     // MARK: The watermark
@@ -41,9 +42,10 @@ extension GroupReplica {
     /// Raises the watermark if it is time, or somebody waits; asked some times a second.
     public func tendArchive(wanted: WallTime? = nil, _ turn: inout Turn) {
         self.openArchive(&turn)
-        guard var reader = self.feed.archive, let partition = self.partition else { return }
+        guard var reader = self.feed.archive else { return }
+        let partition = self.partition
         if let wanted { reader.wanted = max(reader.wanted, wanted) }
-        let record = partition.proposedArchiving
+        let record = partition.pending.archiving
         var watermark = partition.nextWatermark(
             turn.clocks,
             leadingSince: self.leadsSince ?? turn.now
@@ -89,7 +91,7 @@ extension GroupReplica {
     /// Has the next block written, if there is enough for one, or a watermark to be told.
     public func feedArchive(_ turn: inout Turn) {
         guard self.feed.archive != nil, self.feed.archive!.flight == nil else { return }
-        let closedAt = self.partition?.handover?.closedAt
+        let closedAt = self.partition.handover?.closedAt
         let last = closedAt ?? self.raft.appliedIndex.value
         let (stored, raised) = (self.feed.archive!.stored, self.feed.archive!.raised?.index ?? 0)
         guard stored < last, self.feed.archive!.failure?.retryAt ?? .zero <= turn.now,
@@ -107,7 +109,7 @@ extension GroupReplica {
         guard var reader = self.feed.archive else { return }
         var file = reader.nextFile(of: self.id, term: self.raft.term.value, now: turn.now)
         var block = ArchiveBlock(
-            of: self.partition!,
+            of: self.partition,
             after: reader.stored,
             watermark: reader.watermark
         )
@@ -155,7 +157,7 @@ extension GroupReplica {
             // Half of the block may be there.
             reader.file = nil
             // The log must not grow for ever. Restores see the gap, and a new copy ends it.
-            let last = self.partition?.handover?.closedAt ?? self.raft.appliedIndex.value
+            let last = self.partition.handover?.closedAt ?? self.raft.appliedIndex.value
             let behind = (last - reader.stored) * UInt64(max(1, self.entryBytes))
             if behind > turn.settings.unarchivedBytesMax { reader.stored = last }
         }
@@ -168,7 +170,7 @@ extension GroupReplica {
 
     /// Of a table that is being deleted: the vault has all that was written to it here.
     public var hasArchivedAll: Bool {
-        guard self.partition?.unarchivedAfter != nil else { return true }
+        guard self.partition.unarchivedAfter != nil else { return true }
         guard let reader = self.feed.archive, let end = reader.endsAt else { return false }
         return reader.watermark >= end
     }

@@ -6,10 +6,10 @@ import Raft
 import RaftGroups
 
 /// What a partition's replica does for scans and batches: work in, a reply out.
-extension GroupReplica {
+extension PartitionReplica {
     /// One page of a scan over a range of keys, unfiltered.
     func scan(_ range: ScanRange, _ turn: inout Turn) -> WorkResult {
-        guard self.partition?.range.covers(range.keys) == true else { return .failed }
+        guard self.partition.range.covers(range.keys) else { return .failed }
         do throws(StoreError) {
             let page = try self.page(RangeRead(range), &turn)
             return .page(
@@ -72,7 +72,7 @@ extension GroupReplica {
 
     /// Takes in changes for a partition of an index.
     func take(_ batch: IndexBatch, _ turn: inout Turn) -> WorkReply {
-        guard self.partition?.descriptor.entriesOf != nil else { return WorkReply(.failed) }
+        guard self.partition.descriptor.entriesOf != nil else { return WorkReply(.failed) }
         return self.reply(&turn) { (turn) throws(StoreError) in try self.evaluate(batch, turn) }
     }
 

@@ -3,16 +3,16 @@ import PartitionStore
 public import Primitives
 
 /// What deletions leave in a global table is dropped when no late write can contradict it any more.
-extension GroupReplica {
+extension PartitionReplica {
     /// Goes through a slice of the partition, for tombstones with stamps before a time.
     public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout Turn) {
         // The period may have become shorter.
         self.tombstones.nextAt = min(self.tombstones.nextAt, turn.now + period)
-        guard (self.partition?.tombstoneCount ?? 0) > 0, self.serves,
+        guard self.partition.tombstoneCount > 0, self.serves,
             self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft, self.takesWrites,
-            !self.kin.awaitsRegions,
-            let partition = self.partition, self.horizon == nil || self.reachHorizon(&turn)
+            !self.kin.awaitsRegions, self.horizon == nil || self.reachHorizon(&turn)
         else { return }
+        let partition = self.partition
         do throws(StoreError) {
             let found = try partition.tombstonesToCollect(
                 before: min(before, self.horizon?.time ?? before),
@@ -43,11 +43,8 @@ extension GroupReplica {
 
     /// Whether the horizon is reached; asks the regions of which that is not known.
     private func reachHorizon(_ turn: inout Turn) -> Bool {
-        guard let horizon = self.horizon, let inbound = self.partition?.inbound,
-            let range = self.partition?.range
-        else {
-            return false
-        }
+        guard let horizon = self.horizon else { return false }
+        let (inbound, range) = (self.partition.inbound, self.partition.range)
         let awaited = self.feed.regions.indices.filter {
             !horizon.isReached(by: self.feed.regions[$0], range, inbound)
         }
@@ -77,6 +74,6 @@ extension GroupReplica {
         guard self.leadsAlone(turn.peers, now: turn.now), !self.kin.awaitsRegions,
             self.feed.regions.contains(where: { $0.region == region && $0.backfill == nil })
         else { return nil }
-        return self.partition?.proposedTotals.changes
+        return self.partition.pending.totals.changes
     }
 }

@@ -6,7 +6,7 @@ public import Primitives
 public import Raft
 
 /// From committed entries of the shared log to entries of the partition's own.
-extension GroupReplica {
+extension PartitionReplica {
     /// What became of one write of a shared entry.
     public enum SharedOutcome {
         case written(WriteOutcome)
@@ -33,7 +33,7 @@ extension GroupReplica {
     /// The partition's last entry that a shared write made, if the store does not show it yet.
     public var unshownWrite: LogIndex? {
         guard let index = self.seat?.written.index else { return nil }
-        return index.value > self.partition?.settled.index ?? 0 ? index : nil
+        return index.value > self.partition.settled.index ? index : nil
     }
 
     /// Carries out a write of the entry that is ``nextShared``.
@@ -61,11 +61,11 @@ extension GroupReplica {
                     turn.store
                 )
             }
-            switch try decide(&self.partition!) {
+            switch try decide(&self.partition) {
             case .proposal(var proposal, let written):
                 if let appendedAt {
                     let time = min(appendedAt, turn.clocks.exact)
-                    proposal = self.partition!.backdated(proposal, to: time)
+                    proposal = self.partition.backdated(proposal, to: time)
                 }
                 guard let index = try? self.propose(proposal, &turn) else { return nil }
                 seat.written.index = index

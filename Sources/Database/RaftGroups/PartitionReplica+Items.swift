@@ -7,14 +7,14 @@ import Primitives
 ///
 /// What a decision wants to be proposed is proposed at once; see `Partition`. The partition
 /// is passed by reference, because what a class holds is copied first to be asked.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: Reads
 
     public func record(_ key: ItemKey, _ turn: inout Turn) throws(StoreError) -> ItemRecord? {
         func read(_ partition: inout Partition) throws(StoreError) -> ItemRecord? {
             try partition.storedRecord(key, turn.store)
         }
-        let record = try read(&self.partition!)
+        let record = try read(&self.partition)
         turn.shown(record?.origin)
         return record
     }
@@ -24,7 +24,7 @@ extension GroupReplica {
     public func page(_ read: RangeRead, _ turn: inout Turn) throws(StoreError) -> Page {
         var read = read
         read.recordsMax = turn.settings.pageRecords
-        var page = try self.partition!.page(read, turn.store)
+        var page = try self.partition.page(read, turn.store)
         if turn.settings.bug == .emptyPageEndsQuery, page.count == 0 { page.end = .exhausted }
         if turn.settings.bug == .backwardPageLosesItem, read.reverse, page.end == .limit {
             page.items = page.items.dropLast()
@@ -43,7 +43,7 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) throws(WriteError) -> Evaluated {
             try partition.evaluate(write, &turn.clocks, turn.store)
         }
-        return try decide(&self.partition!)
+        return try decide(&self.partition)
     }
 
     /// Decides another region's changes.
@@ -55,7 +55,7 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) throws(StoreError) -> RemoteEvaluated {
             try partition.evaluate(batch, unitsMax: unitsMax, &turn.clocks, turn.store)
         }
-        return try decide(&self.partition!)
+        return try decide(&self.partition)
     }
 
     /// Decides a part of a restore or of an import; nil when it comes too late.
@@ -66,11 +66,11 @@ extension GroupReplica {
         func decide(_ partition: inout Partition) throws(StoreError) -> Proposal? {
             try partition.evaluate(loading: items, &turn.clocks, turn.store)
         }
-        return try decide(&self.partition!)
+        return try decide(&self.partition)
     }
 
     /// Decides changes for this partition of an index.
     public func evaluate(_ batch: IndexBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluated {
-        try self.partition!.evaluate(batch, turn.store)
+        try self.partition.evaluate(batch, turn.store)
     }
 }

@@ -7,7 +7,7 @@ import Raft
 import RaftGroups
 
 /// What a partition's leader does for transactions: work in, a reply out.
-extension GroupReplica {
+extension PartitionReplica {
     /// With a `throttle` nothing is prepared; a repetition is still told that it is one.
     func perform(_ work: TransactionWork, throttle: Throttle? = nil, _ turn: inout Turn)
         -> WorkReply
@@ -80,7 +80,7 @@ extension GroupReplica {
             return WorkReply(.failed)
         }
         // Where tokens are looked for, requests that come at the same moment are told apart.
-        if let use = work.token, self.partition!.range.contains(KeyBoundary(use.place)) {
+        if let use = work.token, self.partition.range.contains(KeyBoundary(use.place)) {
             let holder = try self.holder(of: use, by: work.transaction.id, turn)
             guard holder == use.fingerprint else {
                 return WorkReply(.transaction(.token(fingerprint: holder)))
@@ -100,7 +100,7 @@ extension GroupReplica {
             }
             return WorkReply(.throttled(throttle))
         case .proposals(let proposals, let outcomes):
-            let table = self.partition!.descriptor
+            let table = self.partition.descriptor
             let answers = zip(outcomes, share.actions).map { ActionAnswer($0, of: $1, table) }
             let last: LogIndex?
             do throws(WorkFailure) {
@@ -132,13 +132,12 @@ extension GroupReplica {
 
     /// The work with its keys; nil when it is not this partition's.
     private func share(_ work: PrepareWork) -> TransactionShare? {
-        guard let partition = self.partition, partition.descriptor.entriesOf == nil else {
-            return nil
-        }
+        guard self.partition.descriptor.entriesOf == nil else { return nil }
         var actions: [WriteRequest] = []
         for action in work.actions {
-            guard let key = try? action.key(partition.descriptor.schema),
-                partition.range.contains(key.bytes), !actions.contains(where: { $0.key == key })
+            guard let key = try? action.key(self.partition.descriptor.schema),
+                self.partition.range.contains(key.bytes),
+                !actions.contains(where: { $0.key == key })
             else { return nil }
             actions.append(action.request(key))
         }

@@ -5,7 +5,7 @@ public import Primitives
 import Raft
 
 /// A partition of a strong table: its leader in the region votes on the log that the regions share.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: Questions
 
     /// Whether writes and strong reads must pass the shared log.
@@ -13,14 +13,14 @@ extension GroupReplica {
     /// The partition's record counts too: a leader may have an old copy of the catalog.
     @inline(__always)
     public var isStrong: Bool {
-        let stage = self.partition?.sharedLog.stage
+        let stage = self.partition.sharedLog.stage
         guard let quorum = self.readers.quorum else { return stage == .open }
         return !(quorum.isEnding && stage == .ended)
     }
 
     /// By the catalog, or by its own record.
     public var hasSharedLog: Bool {
-        self.readers.quorum != nil || self.partition?.sharedLog.stage ?? .closed != .closed
+        self.readers.quorum != nil || self.partition.sharedLog.stage != .closed
     }
 
     /// Whether the end of a turn has something to do about a shared log.
@@ -28,9 +28,9 @@ extension GroupReplica {
 
     /// It was to share a log, and had items, or was being split: the table cannot be strong.
     public var isOccupied: Bool {
-        guard self.readers.quorum != nil, self.serves, self.partition?.sharedLog.stage == .closed
+        guard self.readers.quorum != nil, self.serves, self.partition.sharedLog.stage == .closed
         else { return false }
-        return self.partition?.itemCount != 0 || self.isInSuccession
+        return self.partition.itemCount != 0 || self.isInSuccession
     }
 
     /// Nil unless the region's voter runs here.
@@ -49,7 +49,7 @@ extension GroupReplica {
     /// The region that the shared log has named to keep the table; nil where no voter runs.
     public var survivor: RegionID? {
         // The table may have become strong anew, and the seat be of the log before.
-        self.partition?.sharedLog.id == self.readers.quorum?.id ? self.seat?.survivor : nil
+        self.partition.sharedLog.id == self.readers.quorum?.id ? self.seat?.survivor : nil
     }
 
     /// Whether the voter is there to be asked.
@@ -69,7 +69,7 @@ extension GroupReplica {
     ///
     /// The first to ask is named, and another only in the place of one that is gone for good.
     public func askToSurvive(log: UInt64, _ turn: inout Turn) {
-        guard let seat = self.seat, self.partition?.sharedLog.id == log, seat.surviveAt <= turn.now,
+        guard let seat = self.seat, self.partition.sharedLog.id == log, seat.surviveAt <= turn.now,
             let present = self.readers.quorum?.electorate.present,
             seat.survivor.map(present.contains) != true,
             seat.voter.submit(.survive(inPlaceOf: seat.survivor), nil, now: turn.now) == nil
@@ -106,7 +106,7 @@ extension GroupReplica {
         if seat.tickAt <= turn.now {
             seat.tickAt = turn.now + NodeTiming.tick
             seat.voter.electorate = quorum.electorate
-            seat.voter.hasEnded = self.partition?.sharedLog.stage == .ended
+            seat.voter.hasEnded = self.partition.sharedLog.stage == .ended
             if quorum.isEnding, !seat.isOver, seat.voter.isIdle || seat.endAt <= turn.now {
                 seat.endAt = turn.now + QuorumLimits.patience
                 _ = seat.voter.submit(.end, nil, now: turn.now)
@@ -129,11 +129,13 @@ extension GroupReplica {
     /// Opens or closes the shared log as the catalog says, and seats the voter of one that is open.
     private func followQuorum(_ turn: inout Turn) {
         guard !self.isSealed else { return self.vacateSeat(&turn) }
-        guard let shown = self.partition?.settled.index, self.partition?.isLeading == true,
+        guard self.partition.isLeading,
             // The voter reads the store, which must show what former leaders recorded.
-            shown >= max(self.raft.readyAt?.value ?? .max, self.seatChangedAt.value),
-            let record = self.partition?.sharedLog, self.readers.version >= record.catalog
+            self.partition.settled.index
+                >= max(self.raft.readyAt?.value ?? .max, self.seatChangedAt.value),
+            self.readers.version >= self.partition.sharedLog.catalog
         else { return }
+        let record = self.partition.sharedLog
         let wanted = self.readers.quorum
         if let wanted, record.stage != .closed, record.id == wanted.id {
             if self.seat == nil, !self.hasEnded { self.seat = self.newSeat(wanted, record, &turn) }
@@ -144,13 +146,13 @@ extension GroupReplica {
             self.vacateSeat(&turn)
             command = .closed(catalog: self.readers.version)
         } else if let wanted, wanted.mayOpen, !self.isOccupied,
-            self.raft.appliedIndex == self.logEnds.last.index, self.partition!.isFreeOfMarks
+            self.raft.appliedIndex == self.logEnds.last.index, self.partition.isFreeOfMarks
         {
             command = .opened(id: wanted.id, catalog: self.readers.version)
         } else {
             return
         }
-        self.seatChangedAt = (try? self.propose(self.partition!.proposal(command), &turn)) ?? .zero
+        self.seatChangedAt = (try? self.propose(self.partition.proposal(command), &turn)) ?? .zero
     }
 
     private func newSeat(_ quorum: Readership.Quorum, _ stored: SharedLog, _ turn: inout Turn)
@@ -193,14 +195,14 @@ extension GroupReplica {
     /// What the partition's log does not take now is tried again with the next tick.
     private func write(_ seat: VoterSeat, _ turn: inout Turn) {
         while let command = seat.unwritten.first,
-            let index = try? self.propose(self.partition!.proposal(command), &turn)
+            let index = try? self.propose(self.partition.proposal(command), &turn)
         {
             seat.proposed(at: index)
         }
     }
 
     private func release(_ seat: VoterSeat, _ turn: inout Turn) {
-        let shown = self.partition?.settled.index ?? 0
+        let shown = self.partition.settled.index
         for (message, region, known) in seat.follow(applied: self.raft.appliedIndex, shown: shown) {
             // A leader that its own region has given up must not keep the others waiting for it.
             guard self.leads(turn.peers, now: turn.now),
@@ -208,7 +210,7 @@ extension GroupReplica {
                 let node = known.flatMap({ turn.peers.isConnected(to: $0) ? $0 : nil })
                     ?? turn.peers.reachable(in: region, &turn.random)
             else { continue }
-            turn.ask(.vote(message, to: node))
+            turn.ask(.vote(message, to: node, self))
         }
     }
 }

@@ -6,12 +6,13 @@ public import Primitives
 import Raft
 
 /// A partition's changes on their way into the global indexes of its table.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: Who reads
 
     /// Makes a leader's readers those of the indexes that the catalog names.
     public func openIndexes(_ turn: inout Turn) {
-        guard self.serves, let partition = self.partition else { return }
+        guard self.serves else { return }
+        let partition = self.partition
         let wanted = self.readers.indexes
         guard !self.isSpent else { return self.feed.indexes = [] }
         guard !wanted.isEmpty || !partition.indexes.isEmpty else { return }
@@ -46,11 +47,11 @@ extension GroupReplica {
 
     /// The indexes to go on with, each by ``feed(_:_:_:)`` and ``recordIndex(_:_:)``.
     public func indexesToFeed(_ turn: inout Turn) -> [TableID] {
-        guard self.partition?.indexes.isEmpty == false, self.raft.isLeader, self.serves else {
+        guard !self.partition.indexes.isEmpty, self.raft.isLeader, self.serves else {
             return []
         }
-        func isOpen(_ partition: inout Partition?) -> Bool {
-            partition?.isKeptUp { id in self.feed.indexes.contains { $0.id == id } } ?? true
+        func isOpen(_ partition: inout Partition) -> Bool {
+            partition.isKeptUp { id in self.feed.indexes.contains { $0.id == id } }
         }
         if !isOpen(&self.partition) { self.openIndexes(&turn) }
         return self.feed.indexes.map(\.id)
@@ -99,7 +100,7 @@ extension GroupReplica {
                 sequence: flight.sequence,
                 part: number
             )
-            turn.ask(.feed(origin, .index(part.batch), part.partition))
+            turn.ask(.feed(origin, .index(part.batch), part.partition, self))
         }
     }
 
@@ -134,7 +135,7 @@ extension GroupReplica {
     /// Reads what comes next, if there is anything.
     private func fill(_ place: Int, _ map: PartitionMap, _ turn: inout Turn) throws(StoreError) {
         let reader = self.feed.indexes[place]
-        guard let partition = self.partition else { return }
+        let partition = self.partition
         switch reader.phase {
         case .following: try self.fillWithChanges(place, map, &turn)
         case .backfilling(let after):
@@ -176,10 +177,10 @@ extension GroupReplica {
     ) throws(StoreError) {
         let applied = self.raft.appliedIndex
         let read = self.feed.indexes[place].read
-        guard read < applied.value, let schema = self.partition?.descriptor.schema else { return }
+        guard read < applied.value else { return }
         var collector = IndexCollector(
             self.feed.indexes[place].definition,
-            schema,
+            self.partition.descriptor.schema,
             after: read,
             bytesMax: GroupLimits.batchBytes
         )
@@ -215,7 +216,7 @@ extension GroupReplica {
         _ turn: inout Turn
     ) {
         var parts: [IndexReader.Flight.Part] = []
-        let (index, range) = (self.feed.indexes[place].id, self.partition!.range)
+        let (index, range) = (self.feed.indexes[place].id, self.partition.range)
         for change in changes {
             guard let partition = map.partition(of: index, holding: change.key) else {
                 return
@@ -279,7 +280,7 @@ extension GroupReplica {
 
     /// Puts on record how far an index is: the log is kept from there on.
     public func recordIndex(_ id: TableID, _ turn: inout Turn) {
-        guard let place = self.place(of: id), let partition = self.partition else { return }
+        guard let place = self.place(of: id) else { return }
         let reader = self.feed.indexes[place]
         let isOld = turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
         let isFar =
@@ -291,7 +292,7 @@ extension GroupReplica {
         if turn.settings.bug == .indexRecordedEarly, let flight = reader.flight {
             reached = flight.upTo
         }
-        let proposal = partition.proposal(movingIndex: id, to: reached)
+        let proposal = self.partition.proposal(movingIndex: id, to: reached)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.indexes[place].recorded = reader.read
         self.feed.indexes[place].recordedAt = turn.now
@@ -330,8 +331,8 @@ extension GroupReplica {
     ///
     /// An index that is being backfilled does not count, because clients cannot read it yet.
     public func indexesContain(entry: UInt64) -> Bool {
-        guard !self.isSpent, let indexes = self.partition?.indexes else { return true }
-        return indexes.allSatisfy { index in
+        guard !self.isSpent else { return true }
+        return self.partition.indexes.allSatisfy { index in
             guard let place = self.place(of: index.id) else {
                 return !index.isBackfilled || index.cursor >= entry
             }
@@ -378,7 +379,7 @@ extension GroupReplica {
     /// The index is called active once the leaders of its partitions have that. A replica that is
     /// behind would show that items are not there which always were.
     public func takesBackfill(isExpected: Bool) -> Bool {
-        self.holdsBackfill = !isExpected || self.partition?.hasBackfill == true
+        self.holdsBackfill = !isExpected || self.partition.hasBackfill
         return self.holdsBackfill
     }
 }

@@ -23,7 +23,7 @@ public struct SweepRecord: Equatable, Sendable {
 }
 
 /// A leader goes through its partition in slices, for what nobody asks for.
-extension GroupReplica {
+extension PartitionReplica {
     /// Time to live: deletes what has expired by an attribute, once a period.
     ///
     /// With `keepsRecentWrites`, an item written in the last half period waits for the next sweep.
@@ -36,11 +36,7 @@ extension GroupReplica {
     ) -> Bool {
         // The period may have become shorter.
         self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
-        guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now,
-            let partition = self.partition
-        else {
-            return false
-        }
+        guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now else { return false }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
         var expiry = Expiry(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         if keepsRecentWrites {
@@ -48,7 +44,7 @@ extension GroupReplica {
             expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
         }
         do throws(StoreError) {
-            let found = try partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
+            let found = try self.partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
             for key in found.keys {
                 guard self.delete(key, expiry, Int(grace), &turn) else { return true }
             }
@@ -76,7 +72,7 @@ extension GroupReplica {
         _ turn: inout Turn
     ) -> Bool {
         do throws(WriteError) {
-            let deletion = try self.partition!.evaluate(
+            let deletion = try self.partition.evaluate(
                 expired: key,
                 expiry,
                 &turn.clocks,

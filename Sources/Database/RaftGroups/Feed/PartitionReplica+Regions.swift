@@ -5,13 +5,13 @@ public import Primitives
 import Raft
 
 /// A partition's changes on their way to the other regions of its table.
-extension GroupReplica {
+extension PartitionReplica {
     // MARK: Who reads
 
     /// The catalog names other readers: the replica that leads serves them from now on.
     public func follow(_ readers: Readership, _ turn: inout Turn) {
         self.readers = readers
-        self.partition?.descriptor.isGlobal = readers.isGlobal
+        self.partition.descriptor.isGlobal = readers.isGlobal
         guard self.raft.isLeader else { return }
         self.openReaders(&turn)
     }
@@ -24,11 +24,11 @@ extension GroupReplica {
     /// A closed parent must not give its items to a region that joined later: its heirs may have
     /// deleted some without a trace.
     var regionsToFeed: [Readership.Region] {
-        switch self.partition?.stage {
+        switch self.partition.stage {
         case .open: return self.readers.regions
-        case .inheriting, nil: return []
+        case .inheriting: return []
         case .closed:
-            let owed = self.isSpent ? [] : self.partition?.handover?.regions ?? []
+            let owed = self.isSpent ? [] : self.partition.handover?.regions ?? []
             return self.readers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
         }
     }
@@ -38,9 +38,7 @@ extension GroupReplica {
     /// Not before the leader has applied what former ones recorded: the log may be dropped up to
     /// the last of their cursors.
     func openRegions(_ turn: inout Turn) {
-        guard let partition = self.partition, partition.isLeading,
-            partition.descriptor.entriesOf == nil
-        else { return }
+        guard self.partition.isLeading, self.partition.descriptor.entriesOf == nil else { return }
         let wanted = self.regionsToFeed
         self.feed.regions.removeAll { reader in !wanted.contains { reader.isOf($0) } }
         for region in wanted where !self.feed.regions.contains(where: { $0.isOf(region) }) {
@@ -51,7 +49,7 @@ extension GroupReplica {
     }
 
     private func reader(for region: Readership.Region, _ turn: inout Turn) -> RegionReader {
-        let partition = self.partition!
+        let partition = self.partition
         let known = partition.cursor(to: region.region, since: region.joined)
         // What was applied in this turn does not show in the store yet, so it is not part of a
         // backfill: the stream brings it.
@@ -105,14 +103,14 @@ extension GroupReplica {
 
     /// The log need not be kept for a region that left the table.
     private func forgetCursors(_ turn: inout Turn) {
-        guard self.serves, let partition = self.partition else { return }
-        for cursor in partition.outbound where !cursor.isForgotten {
+        guard self.serves else { return }
+        for cursor in self.partition.outbound where !cursor.isForgotten {
             let isNeeded = self.feed.regions.contains {
                 $0.isOf(cursor.destination, cursor.joined)
             }
             guard !isNeeded else { continue }
             // Without leadership the next leader does it.
-            let proposal = partition.proposal(recording: .forgotten(cursor.destination))
+            let proposal = self.partition.proposal(recording: .forgotten(cursor.destination))
             _ = try? self.propose(proposal, &turn)
         }
     }
@@ -212,7 +210,7 @@ extension GroupReplica {
         let batch = collector.batch(
             source: turn.settings.region,
             epoch: self.id,
-            range: self.partition!.range
+            range: self.partition.range
         )
         guard var batch else {
             self.feed.regions[place].stream.skipped(upTo: cursor.index)
@@ -251,7 +249,7 @@ extension GroupReplica {
             chunk: chunk,
             batch: writer.bytes
         )
-        turn.ask(.ship(shipment))
+        turn.ask(.ship(shipment, self))
     }
 
     /// The node that led the partition there last, else any that is connected.
@@ -280,7 +278,7 @@ extension GroupReplica {
             let cursor = self.feed.regions[place].stream.cursorToRecord(now: turn.now)
         else { return }
         let record = self.feed.regions[place].record(cursor)
-        let proposal = self.partition!.proposal(recording: record)
+        let proposal = self.partition.proposal(recording: record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[place].stream.recordProposed(cursor, now: turn.now)
         turn.schedule.markDirty(self)
@@ -306,9 +304,10 @@ extension GroupReplica {
         leader: NodeID,
         _ turn: inout Turn
     ) {
-        guard self.raft.isLeader, let range = self.partition?.range,
+        guard self.raft.isLeader,
             let place = self.feed.regions.firstIndex(where: { $0.isOf(region, joined) })
         else { return }
+        let range = self.partition.range
         // Always the same one, so that batches do not overtake each other on different ways.
         if outcome != .untaken, keys.contains(range.start) {
             self.feed.regions[place].leader = leader
@@ -338,7 +337,7 @@ extension GroupReplica {
     /// The region has lost what it had acknowledged (its table was made anew): it is given
     /// everything again.
     private func restart(_ place: Int, _ turn: inout Turn) {
-        guard let start = self.partition?.settled else { return }
+        let start = self.partition.settled
         self.feed.regions[place].stream.restart(from: start)
         self.feed.regions[place].receipts = KeyLevels()
         self.feed.regions[place].backfill = Backfill(
@@ -356,9 +355,9 @@ extension GroupReplica {
             !self.feed.regions[place].stream.isPaused,
             backfill.underWay == nil || backfill.retryAt <= turn.now
         else { return }
-        guard self.partition?.showsTombstones == true else {
+        guard self.partition.showsTombstones else {
             // Asked for again until the log takes it.
-            if let proposal = self.partition?.tombstoneProposal {
+            if let proposal = self.partition.tombstoneProposal {
                 _ = try? self.propose(proposal, &turn)
             }
             return
@@ -386,7 +385,7 @@ extension GroupReplica {
         of backfill: Backfill,
         _ turn: Turn
     ) throws(StoreError) -> Backfill.Chunk {
-        let read = try self.partition!.backfillChunk(
+        let read = try self.partition.backfillChunk(
             after: backfill.after,
             bytesMax: GroupLimits.batchBytes,
             besides: backfill.others,
@@ -398,7 +397,7 @@ extension GroupReplica {
             batch: ChangeBatch(
                 source: turn.settings.region,
                 epoch: self.id.number,
-                range: self.partition!.range,
+                range: self.partition.range,
                 extent: extent,
                 changes: read.changes
             ),
@@ -420,7 +419,7 @@ extension GroupReplica {
         }
         // On record, so that a new leader goes on from here and the region can be called active.
         let record = self.feed.regions[place].record(backfill.start)
-        let proposal = self.partition!.proposal(recording: record)
+        let proposal = self.partition.proposal(recording: record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[place].backfill = nil
         self.feed.regions[place].stream.restart(from: backfill.start)
@@ -478,15 +477,14 @@ extension GroupReplica {
     /// Whether a region that joined has all that was there before.
     public func hasFilled(_ region: RegionID, _ joined: Stamp) -> Bool {
         self.feed.regions.contains { $0.isOf(region, joined) && $0.backfill == nil }
-            && self.partition?.cursor(to: region, since: joined) != nil
+            && self.partition.cursor(to: region, since: joined) != nil
     }
 
     /// Whether a region has everything that was ever written here, while nobody may write any more.
     public func hasPassedOnAll(to region: RegionID, _ joined: Stamp) -> Bool {
-        guard let partition = self.partition, self.raft.appliedIndex == self.logEnds.last.index,
-            partition.isFreeOfMarks
+        guard self.raft.appliedIndex == self.logEnds.last.index, self.partition.isFreeOfMarks
         else { return false }
-        if partition.stage == .closed {
+        if self.partition.stage == .closed {
             // Its heirs see to a region that it owes nothing, once they serve.
             guard self.kin.isRetired else { return false }
             let isOwed = self.regionsToFeed.contains { $0.region == region && $0.joined == joined }
@@ -494,7 +492,7 @@ extension GroupReplica {
         }
         return self.feed.regions.contains {
             $0.isOf(region, joined) && $0.backfill == nil
-                && $0.stream.acknowledged.totals == partition.totals
+                && $0.stream.acknowledged.totals == self.partition.totals
         }
     }
 }

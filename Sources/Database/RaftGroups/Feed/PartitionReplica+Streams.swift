@@ -22,12 +22,12 @@ public enum StreamReadError: Error, Equatable, Sendable {
 /// A partition's changes as streams: its committed log, read by whoever asks.
 ///
 /// Such a reader has no cursor here. The shards on record say how far back the log is kept.
-extension GroupReplica {
+extension PartitionReplica {
     /// Makes the shards what the catalog wants, and lets those that are full or old give way, and
     /// the one that the entry `rolls` has opened.
     func openStreams(rolls: UInt64? = nil, _ turn: inout Turn) {
-        guard self.serves, let partition = self.partition, partition.descriptor.entriesOf == nil
-        else { return }
+        guard self.serves, self.partition.descriptor.entriesOf == nil else { return }
+        let partition = self.partition
         let proposal = partition.streamProposal(
             self.readers.stream,
             catalog: self.readers.version,
@@ -60,26 +60,26 @@ extension GroupReplica {
         return records
     }
 
-    public var shards: [StreamShard] { self.partition?.streams.all ?? [] }
+    public var shards: [StreamShard] { self.partition.streams.all }
     /// What they take.
-    public var shardBytes: UInt64 { self.partition?.shardBytes ?? 0 }
+    public var shardBytes: UInt64 { self.partition.shardBytes }
 
     /// Whether the log has opened the shard that the catalog wants: it binds every later leader.
     public var keepsWantedStream: Bool {
-        guard let open = self.partition?.streams.open else { return false }
+        guard let open = self.partition.streams.open else { return false }
         return self.readers.stream == .init(open.stream, open.images)
     }
 
     /// The table was deleted, as far as anybody has told this replica: its items are nobody's.
     public var isSealed: Bool {
         // Asked at every write: what a class holds is copied first to be asked.
-        func ask(_ partition: inout Partition?) -> Bool { partition?.streams.isSealed == true }
+        func ask(_ partition: inout Partition) -> Bool { partition.streams.isSealed }
         return self.readers.isSealed || ask(&self.partition)
     }
 
     /// The catalog here knows that the table was deleted, and the log does not: nor may its leader.
     public var awaitsSeal: Bool {
-        self.readers.isSealed && self.partition?.streams.isSealed != true
+        self.readers.isSealed && !self.partition.streams.isSealed
     }
 
     /// Takes in a follower's word that the table is gone: what waits here may be meant for another
@@ -92,14 +92,14 @@ extension GroupReplica {
     // MARK: Readers with a place on record
 
     /// How far a reader has come under all leaders; nil for one that is new.
-    public func place(of reader: UInt64) -> ReaderPlace? { self.partition?.readers[reader] }
+    public func place(of reader: UInt64) -> ReaderPlace? { self.partition.readers[reader] }
 
     /// Puts on record how far a reader has come.
     ///
     /// - Returns: false when that has to be tried again.
     public func move(_ place: ReaderPlace, _ turn: inout Turn) -> Bool {
-        guard self.serves, let partition = self.partition else { return false }
-        return (try? self.propose(partition.proposal(moving: place), &turn)) != nil
+        guard self.serves else { return false }
+        return (try? self.propose(self.partition.proposal(moving: place), &turn)) != nil
     }
 
     /// Forgets readers that the catalog does not name any more.
@@ -169,10 +169,9 @@ extension GroupReplica {
     private func extent(
         ofShard start: UInt64
     ) throws(StreamReadError) -> (last: UInt64, isWhole: Bool) {
-        guard let partition = self.partition,
-            let shard = partition.streams.all.first(where: { $0.start == start })
+        guard let shard = self.partition.streams.all.first(where: { $0.start == start })
         else { throw .noShard }
-        let settled = partition.settled.index
+        let settled = self.partition.settled.index
         guard let end = shard.end, end <= settled else { return (settled, false) }
         return (end - 1, true)
     }

@@ -1,0 +1,166 @@
+import DataModel
+public import GlobalReplication
+import Primitives
+
+/// A partition's state as it will be once all of its leader's proposals are applied.
+///
+/// The leader evaluates requests against this state, so it need not wait for earlier writes to
+/// commit. It is never stored. A new leader calls ``discard()`` and ``rebase(on:)``; a leader that
+/// steps down calls ``discard()``. On a follower the overlays are empty and the rest may be stale.
+public struct PendingState: Sendable {
+    // Overlays: records that the store does not show yet.
+    var items = Overlay<ItemKey, ItemRecord>()
+    /// Sizes of item collections, by the partition key's prefix.
+    var collections = Overlay<[UInt8], UInt64>()
+    /// Transaction decisions and idempotency tokens.
+    var notes = Overlay<[UInt8], [UInt8]>()
+
+    // Each of these is the property of `Partition` with the same name, advanced by the proposals.
+    public internal(set) var totals = ChangeTotals()
+    public internal(set) var stage = Partition.Stage.open
+    public internal(set) var handover: Handover?
+    public internal(set) var archiving = Archiving()
+    var keepsTombstones = false
+    var inbound = InboundCursors()
+    var indexes: [MaintainedIndex] = []
+    var fences = IndexFences()
+    var marks = Marks()
+    var streams = StreamShards()
+    var streamedAt = WallTime(nanoseconds: 0)
+    var portions: [Portion] = []
+
+    // Known only to the leader.
+    var tokenClaims = TokenClaims()
+    var removals = Removals()
+
+    /// Drops the overlays, write intents and token claims when leadership changes.
+    mutating func discard() {
+        self.items.removeAll()
+        self.collections.removeAll()
+        self.notes.removeAll()
+        self.marks = Marks()
+        self.tokenClaims = TokenClaims()
+    }
+
+    /// Restarts from the applied state; no proposal may be in flight.
+    mutating func rebase(on applied: Partition) {
+        self.totals = applied.totals
+        self.stage = applied.stage
+        self.handover = applied.handover
+        self.archiving = applied.archiving
+        self.keepsTombstones = applied.keepsTombstones
+        self.inbound = applied.inbound
+        self.indexes = applied.indexes
+        self.fences = applied.fences
+        self.marks = applied.marks
+        let losesStreams = applied.bug == .streamForgottenByLeader && !applied.streams.isEmpty
+        self.streams = losesStreams ? .unopened : applied.streams
+        self.streamedAt = applied.streamed.at
+        self.portions = applied.portions
+        self.removals = Removals(leadingSince: applied.appliedIndex)
+    }
+
+    /// Advances by a proposal that was appended to the log at `index`.
+    mutating func record(_ proposal: Proposal, at index: UInt64, streamedBytes: UInt64) {
+        for change in proposal.changes { self.items.insert(change.key, change.record, at: index) }
+        if let totals = proposal.totals { self.totals = totals }
+        if proposal.keepsTombstones { self.keepsTombstones = true }
+        if let moved = proposal.inbound { self.inbound.advance(to: moved) }
+        if let fence = proposal.fence { self.fences.advance(to: fence) }
+        if let command = proposal.handover {
+            command.follow(&self.handover, at: index)
+            if case .closed = command { self.stage = .closed }
+        }
+        if let portion = proposal.inherited { self.portions.advance(to: portion) }
+        if let command = proposal.archive { self.archiving.follow(command, at: index) }
+        if let started = proposal.startedIndex { self.indexes.append(started) }
+        if let dropped = proposal.droppedIndex { self.indexes.removeAll { $0.id == dropped } }
+        if let at = proposal.streamedAt { self.streamedAt = at }
+        // `streamedBytes` omits writes in flight, which only delays a shard's rollover.
+        if let shards = proposal.streams {
+            self.streams.follow(shards, at: index, bytes: streamedBytes)
+        }
+        for collection in proposal.collections {
+            self.collections.insert(collection.prefix, collection.bytes, at: index)
+        }
+        if let command = proposal.transaction {
+            self.marks.follow(command)
+            self.cover(command.notes, at: index)
+        }
+    }
+
+    /// Drops the overlay records up to `index`, which the store now shows.
+    mutating func settle(through index: UInt64) {
+        self.items.settle(through: index)
+        self.collections.settle(through: index)
+        self.notes.settle(through: index)
+    }
+
+    /// Adds to the overlays a command that is applied but not yet committed to the store.
+    mutating func cover(_ payload: [UInt8], at index: UInt64) {
+        guard let command = try? Command(payload) else {
+            preconditionFailure("a command that was applied can be read again")
+        }
+        switch command {
+        case .write(let write): self.cover(write, at: index)
+        case .transaction(let command):
+            for write in command.writes { self.cover(write, at: index) }
+            self.cover(command.notes, at: index)
+        case .remoteBatch(let batch):
+            for winner in batch.winners {
+                self.items.insert(winner.key, winner.record, at: index)
+                self.cover(winner.key, winner.index, at: index)
+            }
+        case .tombstonesCollected(let keys):
+            for key in keys { self.items.insert(key, nil, at: index) }
+        case .indexBatch(let command):
+            for entry in command.entries {
+                self.items.insert(entry.key, entry.record, at: index)
+            }
+        case .inherited(let command):
+            for entry in command.entries {
+                self.items.insert(entry.key, entry.record, at: index)
+                self.cover(entry.key, entry.index, at: index)
+            }
+            self.cover(command.tokens.notes, at: index)
+        case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
+            .indexDropped, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
+            break
+        }
+    }
+
+    private mutating func cover(_ write: WriteCommand, at index: UInt64) {
+        self.items.insert(write.key, write.isRemoval ? nil : write.record, at: index)
+        self.cover(write.key, write.index, at: index)
+    }
+
+    private mutating func cover(_ notes: [TransactionCommand.Note], at index: UInt64) {
+        for note in notes { self.notes.insert(note.key, note.value, at: index) }
+    }
+
+    private mutating func cover(_ key: ItemKey, _ part: IndexPart?, at index: UInt64) {
+        guard let bytes = part?.collection else { return }
+        self.collections.insert(key.partitionPrefix, bytes, at: index)
+    }
+
+    /// Checks that a leader's pending state is not behind the applied state.
+    func checkInvariants(against applied: Partition, _ broken: inout BrokenInvariants) {
+        broken.add(self.items.checkInvariants(), of: "overlay")
+        guard applied.isLeading else {
+            return broken.expect(self.items.isEmpty, "an overlay without leadership")
+        }
+        broken.expect(applied.totals <= self.totals, "more is applied than was proposed")
+        if let first = self.items.first, applied.appliedThisTurn.isEmpty {
+            broken.expect(first > applied.appliedIndex, "the overlay keeps what the store shows")
+        }
+        for entry in applied.inbound.entries {
+            // A full table of cursors evicts from the pending state first.
+            guard let proposed = self.inbound[entry.source, entry.epoch]?.ordinal else {
+                let isFull = applied.inbound.entries.count >= InboundCursors.epochsMax
+                broken.expect(isFull, "changes of a stream that nobody proposed came in")
+                continue
+            }
+            broken.expect(entry.ordinal <= proposed, "changes that nobody proposed came in")
+        }
+    }
+}

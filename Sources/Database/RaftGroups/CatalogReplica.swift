@@ -1,0 +1,51 @@
+import Primitives
+public import Raft
+
+/// A replica of the region's catalog, whose entries the node applies to its own copy.
+public final class CatalogReplica: GroupReplica {
+    /// The last entry that the stored checkpoint includes; the log up to it can be dropped.
+    @exclusivity(unchecked) private var savedThrough: UInt64 = 0
+    /// The number of entries applied since that checkpoint.
+    @exclusivity(unchecked) private var unsavedCount = 0
+
+    /// Appends a command of the catalog.
+    public func propose(
+        _ command: [UInt8],
+        _ ticket: Ticket,
+        _ turn: inout Turn
+    ) throws(ProposalError) {
+        self.wait(for: try self.raft.propose(command), ticket)
+        turn.schedule.markDirty(self)
+    }
+
+    /// Passes the entries to the node, each with the ticket of the request that proposed it.
+    override func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {
+        let handed = entries.map { entry in
+            let isAwaited = self.waiters.first?.index == entry.index
+            return CatalogEntry(
+                entry: entry,
+                ticket: isAwaited ? self.waiters.removeFirst().ticket : nil
+            )
+        }
+        self.unsavedCount += entries.count
+        turn.ask(.apply(handed, self))
+    }
+
+    override func compactionLimit(_ settings: GroupSettings) -> UInt64? { self.savedThrough }
+
+    /// Records the last entry of the checkpoint that the node restored.
+    public func restored(savedThrough index: LogIndex) { self.savedThrough = index.value }
+
+    /// Whether enough entries were applied to justify another checkpoint.
+    public var wantsSaving: Bool { self.unsavedCount >= 64 }
+
+    /// Writes a checkpoint of the whole catalog, so that a restart replays only later entries.
+    public func save(_ state: [UInt8], through index: LogIndex) {
+        self.savedThrough = index.value
+        self.unsavedCount = 0
+        var writer = ByteWriter(reserving: state.count + 16)
+        writer.u64(index.value)
+        writer.block(state)
+        self.stored.saveState(writer.bytes)
+    }
+}
