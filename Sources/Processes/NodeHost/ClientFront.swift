@@ -140,7 +140,7 @@ public final class ClientFront {
                 client.isBusy = true
                 // RFC 9112 §9.6: what comes behind the last request is not carried out.
                 client.isLast = !request.keepsAlive
-                self.take(request, of: client)
+                self.route(request, of: client)
             }
             if !client.isLast, client.parser.pendingBytes > self.limits.pipelinedBytesMax {
                 client.connection.pauseReading()
@@ -152,7 +152,7 @@ public final class ClientFront {
         }
     }
 
-    private func take(_ request: HTTPRequest, of client: ClientConnection) {
+    private func route(_ request: HTTPRequest, of client: ClientConnection) {
         let id = RequestID(self.nextRequest)
         self.nextRequest += 1
         let bytes = client.parser.bytes

@@ -24,7 +24,7 @@ extension NodeHost {
     func archive(_ block: ArchiveWrite) {
         let failure = self.vault.append(block)
         let partition = block.file.partition
-        self.take(.archive(.written(partition, sequence: block.sequence, failure: failure)))
+        self.submit(.archive(.written(partition, sequence: block.sequence, failure: failure)))
     }
 
     func advanceArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
@@ -32,7 +32,7 @@ extension NodeHost {
             throw APIError(404, "no table here has that archive")
         }
         let time = WallTime(nanoseconds: request.moment)
-        self.take(.archive(.wanted(archive: request.archive, time)))
+        self.submit(.archive(.wanted(archive: request.archive, time)))
         let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= request.moment }
         return .init {
             $0.node = self.member.name

@@ -135,7 +135,7 @@ extension NodeHost {
             case .named(let tables): .deny(.named(tables))
             }
         self.replicationOrders = [.pauseReplication(to: regions), .pauseTables(tables), denial]
-        for order in self.replicationOrders { self.take(order) }
+        for order in self.replicationOrders { self.submit(order) }
         return .init { $0.paused = names }
     }
 

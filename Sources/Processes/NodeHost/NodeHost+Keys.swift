@@ -18,7 +18,7 @@ extension NodeHost {
         }
         var book = KeyBook(RegionKeys.all(saved: saved))
         book.isComplete = self.topology.security.atRest == .encrypted
-        self.take(.keys(book))
+        self.submit(.keys(book))
         return true
     }
 

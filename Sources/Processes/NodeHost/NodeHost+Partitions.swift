@@ -31,7 +31,7 @@ extension NodeHost {
     }
 
     func survey(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
-        self.take(.survey(PartitionID(request.partition)))
+        self.submit(.survey(PartitionID(request.partition)))
         return Acknowledgment()
     }
 
@@ -52,7 +52,7 @@ extension NodeHost {
         if let refusal = self.turns.node.refusal(of: reshaping) {
             throw APIError(409, refusal.rawValue)
         }
-        self.take(.reshape(reshaping))
+        self.submit(.reshape(reshaping))
         return Acknowledgment()
     }
 

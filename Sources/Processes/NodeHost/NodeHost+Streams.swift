@@ -20,7 +20,7 @@ extension NodeHost {
         guard !shards.isEmpty else {
             throw APIError(400, "'roll' must list shards as [partition, entry]")
         }
-        self.take(.rollShards(shards.map { OpenShard(PartitionID($0[0]), start: $0[1]) }))
+        self.submit(.rollShards(shards.map { OpenShard(PartitionID($0[0]), start: $0[1]) }))
         return Acknowledgment()
     }
 

@@ -28,7 +28,7 @@ extension NodeHost {
         guard let node = self.topology.node(named: request.node),
             request.ms <= Self.reliefMillisecondsMax
         else { throw APIError(400, "'node' must name a node, and 'ms' be at most ten minutes") }
-        self.take(.relieve(node.id, until: self.now + .milliseconds(request.ms)))
+        self.submit(.relieve(node.id, until: self.now + .milliseconds(request.ms)))
         return .init { $0.leading = self.turns.node.transferableCount }
     }
 }

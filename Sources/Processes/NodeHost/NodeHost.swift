@@ -211,9 +211,9 @@ public final class NodeHost {
                     $0 != self.member.region
                 }
                 self.replicationOrders = [.pauseReplication(to: others)]
-                self.take(.pauseReplication(to: others))
+                self.submit(.pauseReplication(to: others))
             }
-            if self.options.startsTogether || self.electsAtOnce { self.take(.startedTogether) }
+            if self.options.startsTogether || self.electsAtOnce { self.submit(.startedTogether) }
             self.readKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
             self.front.refusesPages = self.topology.security.inside == .closed
@@ -257,7 +257,7 @@ public final class NodeHost {
             hearing: { [unowned self] in self.turns.node.hearing(now: self.now) },
             onOperation: { [unowned self] operation, id in
                 guard let refusal = self.refusal(of: operation) else {
-                    return self.take(.operation(operation, .client(id)))
+                    return self.submit(.operation(operation, .client(id)))
                 }
                 self.turns.add(.answer(.client(id), .failure(refusal)))
             },
@@ -272,7 +272,7 @@ public final class NodeHost {
             directory: self.options.functions,
             environment: { [unowned self] in self.functionEnvironment },
             mayBegin: { [unowned self] call in self.turns.mayBegin(call: call, now: self.now) },
-            answered: { [unowned self] call, answer in self.take(.answered(call, answer)) }
+            answered: { [unowned self] call, answer in self.submit(.answered(call, answer)) }
         )
     }
 
@@ -315,7 +315,7 @@ public final class NodeHost {
             deliver: { [unowned self] message, sender, now in
                 self.receive(message, from: sender, now: now)
             },
-            changed: { [unowned self] event in self.take(event) },
+            changed: { [unowned self] event in self.submit(event) },
             report: { log($0) }
         )
     }
@@ -341,8 +341,8 @@ public final class NodeHost {
         self.topology = file.numbered(by: self.charter)
         self.layout = self.charter.layout
         let incarnation = self.turns.node.incarnation
-        self.take(.layout(self.layout))
-        self.take(.settings(self.settings(incarnation: incarnation)))
+        self.submit(.layout(self.layout))
+        self.submit(.settings(self.settings(incarnation: incarnation)))
         self.readKeys()
         self.peerLanes.grow(to: self.topology.nodes.count)
         self.network.follow(
@@ -363,9 +363,9 @@ public final class NodeHost {
     /// Passes one event to the core, with clocks read now: after the bytes that caused it were
     /// read, so that a pause of the process between reading and answering cannot make a lease
     /// look alive.
-    func take(_ event: Event) { self.take(event, now: self.now) }
+    func submit(_ event: Event) { self.deliver(event, now: self.now) }
 
-    private func take(_ event: Event, now: Instant) {
+    private func deliver(_ event: Event, now: Instant) {
         self.tracer?.take(event, at: now.nanoseconds)
         let isTaken = self.turns.offer(event, now: now, wall: self.wallClock.now(now.nanoseconds))
         guard !isTaken, case .operation(_, .client(let id)) = event else { return }
@@ -375,9 +375,9 @@ public final class NodeHost {
     private func tick() {
         let former = self.turns.node.exactClockZero ?? 0
         if let zero = SkewedClock.exactZero(origin: self.loop.origin, movedFrom: former) {
-            self.take(.exactClock(zero: zero))
+            self.submit(.exactClock(zero: zero))
         }
-        self.take(.tick)
+        self.submit(.tick)
         self.tellClock()
         // From then on no earlier binary can go on with these data, nor beside this node.
         if let format = self.turns.node.features.format { self.network.write(format) }
@@ -400,13 +400,15 @@ public final class NodeHost {
 
     /// Passes on what another node says; its reads may have to wait.
     private func takeInTurn(_ event: Event, now: Instant) {
-        guard let lane = self.peerLanes.lane(of: event) else { return self.take(event, now: now) }
+        guard let lane = self.peerLanes.lane(of: event) else {
+            return self.deliver(event, now: now)
+        }
         if lane.begin() {
-            self.take(event, now: now)
+            self.deliver(event, now: now)
             return lane.end()
         }
         // What is late has been given up by whoever asked.
-        lane.add { [unowned self] isLate in if !isLate { self.take(event) } }
+        lane.add { [unowned self] isLate in if !isLate { self.submit(event) } }
     }
 
     /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.
@@ -569,9 +571,9 @@ public final class NodeHost {
         log("restarted without data; now incarnation \(incarnation)")
         // What the former core was told has gone with it.
         self.readKeys()
-        for order in self.replicationOrders { self.take(order) }
+        for order in self.replicationOrders { self.submit(order) }
         for other in self.topology.nodes where self.network.isConnected(to: other.id) {
-            self.take(.connected(other.id))
+            self.submit(.connected(other.id))
         }
     }
 }

@@ -70,7 +70,7 @@ extension NodeHost {
             let id = run * UInt64(ProbeTable.probesMax) + UInt64(number)
             let pause = UInt64(number) * Self.probePauseMilliseconds * 1_000_000
             self.loop.timer(afterNanoseconds: pause) {
-                [unowned self] in self.take(.probe(other.id, id: id))
+                [unowned self] in self.submit(.probe(other.id, id: id))
             }
         }
         let end = (patience + UInt64(count) * Self.probePauseMilliseconds) * 1_000_000
