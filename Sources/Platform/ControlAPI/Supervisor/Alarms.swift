@@ -1,0 +1,38 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let alarms = Route<NoParameters, AlarmList>(
+        .get,
+        "/v1/alarms",
+        "Lists the CloudWatch alarms of all regions, and the routes of their notifications."
+    )
+    public static let routeAlarms = Route<AlarmRouteRequest, AlarmRouteList>(
+        .post,
+        "/v1/alarms/route",
+        "Sets or removes the address that receives the notifications of an alarm action."
+    )
+}
+
+public struct AlarmList: Message {
+    /// Seconds since 1970.
+    public var now = 0.0
+    /// `DescribeAlarms` documents, plus `Region`, `Latest`, `WithoutData` and `Unrouted`.
+    public var alarms: [JSONValue] = []
+    public var routes: [String: String] = [:]
+    public init() {}
+}
+
+public struct AlarmRouteRequest: Message {
+    /// An ARN, its last part, or `*` for all other actions.
+    public var action = ""
+    /// Nil removes the route.
+    @Omitted public var address: String?
+    public init() {}
+}
+
+public struct AlarmRouteList: Message {
+    /// The address of each action.
+    public var routes: [String: String] = [:]
+    public init() {}
+}

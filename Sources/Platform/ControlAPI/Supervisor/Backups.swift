@@ -1,0 +1,88 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let backups = Route<BackupList.Request, BackupList>(
+        .get,
+        "/v1/backups",
+        "Lists PITR windows, backups, and backup, restore, export and import jobs."
+    )
+}
+
+/// Each list has the oldest entry first; times are in nanoseconds since 1970.
+public struct BackupList: Message {
+    public var vault = ""
+    public var limitBytes: UInt64 = 0
+    public var windows: [Window] = []
+    public var backups: [Backup] = []
+    public var jobs: [Job] = []
+    /// The folder that holds the buckets, unless `s3` is the address of a server.
+    public var buckets = ""
+    public var s3: String?
+    public init() {}
+
+    public struct Request: Message {
+        @Omitted public var table: String?
+        @Omitted public var region: String?
+        public init() {}
+    }
+
+    /// The times to which one region can restore a table.
+    public struct Window: Message {
+        public var region = ""
+        public var table = ""
+        public var tableId = ""
+        public var days = 0
+        /// Nil until the base copy is complete.
+        public var earliestNs: UInt64?
+        public var latestNs: UInt64?
+        public var trouble: String?
+        public var folder = ""
+        public var bytes: UInt64?
+        public var copies: Int?
+        /// `time`, `bytes` or `gap`.
+        public var limitedBy: String?
+        public init() {}
+    }
+
+    public struct Backup: Message {
+        public var region = ""
+        public var table = ""
+        public var name = ""
+        public var arn = ""
+        public var type = ""
+        public var status = ""
+        public var momentNs: UInt64?
+        public var expiresNs: UInt64?
+        public var items: Int?
+        public var bytes: UInt64?
+        public var folder = ""
+        public init() {}
+    }
+
+    public struct Job: Message {
+        public var id = ""
+        public var kind = ""
+        public var region = ""
+        public var table = ""
+        public var arn = ""
+        public var source: String?
+        /// `waiting`, `running`, `done`, `failed` or `cancelled`.
+        public var status = ""
+        public var attempts = 0
+        public var startedNs: UInt64?
+        public var endedNs: UInt64?
+        public var momentNs: UInt64?
+        /// These two are the job's own reports, whose members depend on its kind.
+        public var progress: JSONValue?
+        public var result: JSONValue?
+        public var failure: Failure?
+        public init() {}
+    }
+
+    public struct Failure: Message {
+        public var code = ""
+        public var message = ""
+        public init() {}
+    }
+}
