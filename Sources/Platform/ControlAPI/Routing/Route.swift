@@ -69,7 +69,8 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         if let parameter = self.pathParameter {
             json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
         }
-        let names = members.map(\.name)
+        let variant = Request.variants.first { $0.kind == json[MessageVariant.selector]?.string }
+        let names = (variant?.members ?? members).map(\.name)
         let absent = names.filter { json[$0] == nil }
         for member in json.members ?? [] where !names.contains(member.name) {
             guard let meant = Suggestion.nearest(to: member.name, among: absent) else { continue }
