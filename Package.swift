@@ -22,10 +22,11 @@ let offTheDataPath: Set = [
     "AWSProtocols", "CloudWatchService", "FISService", "AutoScalingService", "BackupService",
     "Pricing", "Topology",
     "Dashboard", "DaxControl", "KMSService", "Audit", "SecurityCommands", "DeployManifests",
-    "CommandKit", "Supervisor",
+    "CommandKit",
     "ObjectStore", "SnapshotCommands", "TopUI", "SQLShell", "DataCommands", "SimCommands",
     "Experiments", "Replays",
-    "YAML", "ControlAPI",
+    "YAML", "ControlServer", "ClusterProcesses", "Telemetry", "Faults", "FaultModel", "Timeline",
+    "AWSServiceHosts", "ControlAPI",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of
@@ -42,7 +43,7 @@ let cold: Set = [
     "FISService", "BackupService", "Pricing", "DaxControl", "SnapshotCommands", "TopUI", "SQLShell",
     "SecurityCommands", "KMSService", "Agent", "DeployManifests", "ClusterCommands",
     "TableTemplates", "Demos",
-    "Migration",
+    "Migration", "ClusterFiles", "ClusterReports", "Supervisor",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -615,7 +616,7 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     ])
     // Not at all where it is a tiny part, or where the target is only linked.
     let huge: Set = [
-        "Supervisor", "SimCommands", "Simulation", "Checkers", "ExperimentMetrics", "Dashboard",
+        "ControlAPI", "ClusterFiles", "ClusterReports", "SimCommands", "Simulation", "Checkers", "ExperimentMetrics", "Dashboard",
         "Pricing", "BackupService",
         "DataCommands", "EventLoop", "CommandKit", "ClusterCommands", "Experiments",
         "TableTemplates",

@@ -5,7 +5,6 @@ import JSON
 import ObjectStore
 import Primitives
 import SnapshotCommands
-import Supervisor
 import TableTemplates
 import Topology
 
@@ -48,7 +47,7 @@ extension Harness {
         },
         Harness(
             "experiment",
-            "CLI/Experiments/Plans Platform/ControlAPI/Faults Verification/ExperimentMetrics"
+            "CLI/Experiments/Plans Platform/FaultModel Verification/ExperimentMetrics"
         ) { input in
             _ = try PlanReader.plan(input, path: "/nowhere/some.yaml")
         },
@@ -59,14 +58,16 @@ extension Harness {
             hold("no text is longer than its answer") { text.unicodeScalars.count <= input.count }
         },
         // Bodies of `POST /v1/faults`, a line each: they are in force together.
-        Harness("fault", "Platform/ControlAPI/Faults") { input in
+        Harness("fault", "Platform/FaultModel") { input in
             let topology = try need(Self.cluster)
             var plan = FaultPlan(topology)
             for (id, line) in zip(1...8, input.split(separator: 0x0A)) {
-                let json = try JSONValue(parsing: Array(line))
-                let arguments = FaultArguments(topology: topology, json: json)
-                let fault = try FaultRegistry.fault(arguments)
-                _ = try FaultSchedule(arguments, of: fault).span
+                let request: FaultRequest = try JSONValue(parsing: Array(line)).decoded()
+                hold("a request survives encoding") {
+                    try JSONValue(encoding: request).decoded() == request
+                }
+                let fault = try Fault(request.spec, FaultTargets(topology))
+                _ = try FaultSchedule(request.timing, of: fault, in: topology).span
                 fault.enter(id, into: &plan)
                 fault.enterOnce(id, into: &plan)
             }

@@ -1,5 +1,5 @@
 public import HTTP
-public import JSON
+import JSON
 
 extension HTTPRequestBuilder {
     /// A DynamoDB request without a signature.

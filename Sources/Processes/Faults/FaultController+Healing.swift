@@ -7,7 +7,6 @@ import EventLoop
 import FaultModel
 import Glibc
 import HTTPClient
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -116,11 +115,9 @@ extension FaultController {
                 left.append("\(node.name) is stopped; to resume it: kill -CONT \(pid)")
             }
         }
-        for (node, report) in zip(
-            self.processes.nodes,
-            await self.processes.askAll("/_atoll/status")
-        ) {
-            if let stall = NodeState.stall(report) {
+        let statuses = await self.processes.poll(NodeAPI.status)
+        for (node, status) in zip(self.processes.nodes, statuses) {
+            if let stall = status?.diskError {
                 left.append("\(node.name) cannot write: \(stall)")
             }
         }

@@ -4,7 +4,6 @@ import ControlAPI
 import Dashboard
 import EventLoop
 public import FaultModel
-import JSON
 import Primitives
 import Telemetry
 import Topology

@@ -1,10 +1,10 @@
 import ClusterFiles
 public import ClusterProcesses
 public import CommandKit
+import ControlAPI
 import EventLoop
 public import FaultModel
 import HTTPClient
-import JSON
 import Primitives
 public import Telemetry
 import Topology
@@ -165,13 +165,14 @@ import Topology
         let name = self.cluster.topology.regions[region].name
         let deadline = self.cluster.loop.now + 3_000_000_000
         while self.cluster.loop.now < deadline {
-            if case .success(let answer) = await self.cluster.http.send(
-                .status(of: self.cluster.ports.gateway)
-            ) {
-                let regions = answer.json?["regions"]?.array ?? []
-                let nodes = regions.first { $0["region"]?.string == name }?["nodes"]?.array ?? []
-                if nodes.contains(where: { $0["health"]?.string == "healthy" }) { return }
-            }
+            let port = self.cluster.ports.gateway
+            let status = await self.cluster.http.call(
+                GatewayAPI.status,
+                port: port,
+                timeoutMilliseconds: 1_000
+            )
+            let nodes = status?.regions.first { $0.region == name }?.nodes ?? []
+            if nodes.contains(where: { $0.health == "healthy" }) { return }
             await self.cluster.loop.sleep(milliseconds: 10)
         }
     }

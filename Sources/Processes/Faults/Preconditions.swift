@@ -4,7 +4,6 @@ import CommandKit
 import ControlAPI
 import FaultModel
 import HTTPClient
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -14,6 +13,7 @@ import Topology
     let fault: Fault
     let telemetry: Telemetry
     private var processes: Processes { self.telemetry.processes }
+    private var probes: ClusterProbes { ClusterProbes(processes: self.processes) }
 
     /// Checks what must hold at the instant of the start.
     func check() throws(FaultError) {
@@ -86,8 +86,8 @@ import Topology
         var preparation = FaultPreparation()
         guard fault.wipes else { return preparation }
         let listening = fault.nodes.filter { self.processes.nodes[$0].isListening }
-        for (node, status) in zip(listening, await self.processes.liveness(of: listening)) {
-            preparation.incarnations[node] = status.okJSON?["incarnation"]?.int
+        for (node, status) in zip(listening, await self.probes.statuses(of: listening)) {
+            preparation.incarnations[node] = status.map { Int($0.incarnation) }
         }
         preparation.losses = try await self.losses()
         return preparation
@@ -98,11 +98,10 @@ import Topology
         async throws(FaultError)
     {
         guard !names.isEmpty else { return }
-        let nodes = ClusterProbes(processes: self.processes).listening(in: regions)
-        let reports = await self.processes.liveness(of: nodes).compactMap { try? $0.get().json }
-        let tables = reports.flatMap { $0.list("tables") }
-            .filter { !areGlobal || $0.list("replicas").count > 1 }
-        let known = Set(tables.compactMap { $0["name"]?.string })
+        let reports = await self.probes.statuses(of: self.probes.listening(in: regions)).compactMap
+        { $0 }
+        let tables = reports.flatMap(\.tables).filter { !areGlobal || $0.replicas.count > 1 }
+        let known = Set(tables.map(\.name))
         guard !reports.isEmpty, let unknown = names.first(where: { !known.contains($0) }) else {
             return
         }

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 public import CommandKit
+import ControlAPI
 import EventLoop
 import FaultModel
 import HTTPClient
@@ -25,8 +26,6 @@ import Topology
     private var cluster: ClusterContext { self.telemetry.cluster }
     private var queues: [Destination: Turnstile] = [:]
     private var retrying: Set<Destination> = []
-
-    private static let clockPath = "/_atoll/clock"
 
     init(of telemetry: Telemetry) { self.telemetry = telemetry }
 
@@ -79,9 +78,13 @@ import Topology
     private func send(endpointOf region: Int) async -> [String] {
         _ = await self.processes.gateway.serves(withinMilliseconds: 2_000)
         guard !self.cluster.topology.regions[region].isGone else { return [] }
-        let body = self.processes.endpointSettings(of: region)
+        guard
+            let body: GatewayAPI.Endpoint = try? JSONValue(
+                encoding: self.processes.endpointSettings(of: region)
+            ).decoded()
+        else { return [] }  // BRIDGE
         let result = await self.cluster.http.send(
-            .init("POST", "/_atoll/endpoint", port: self.cluster.ports.gateway, body: body)
+            GatewayAPI.setEndpoint.request(body, port: self.cluster.ports.gateway)
         )
         return Self.problem(result, of: "the gateway").map { [$0] } ?? []
     }
@@ -96,21 +99,20 @@ import Topology
             await self.processes.briefing.tell([node])
         } while revision != self.cluster.revision
         guard !isAbandoned() else { return [] }
-        let changes = self.settings(of: node.index).filter { node.confirmedSettings[$0] != $1 }
-        let setsClock = changes.contains { $0.path == Self.clockPath }
+        let changes = self.settings(of: node).filter {
+            node.confirmedSettings[$0.target] != $0.body
+        }
+        let setsClock = changes.contains { $0.target == NodeAPI.setClock.path }
         let clocks =
             setsClock ? [(node: node, effect: self.processes.plan.clock(of: node.index))] : []
         if setsClock { self.telemetry.wrongClocks.begin(clocks) }
-        for (path, _) in changes { node.confirmedSettings[path] = nil }
-        let results = await self.cluster.http.gather(
-            changes.map { .init("POST", $0, port: node.port, body: $1) },
-            until: isAbandoned
-        )
+        for change in changes { node.confirmedSettings[change.target] = nil }
+        let results = await self.cluster.http.gather(changes, until: isAbandoned)
         guard !isAbandoned() else { return [] }
         let problems = results.map { Self.problem($0, of: node.name) }
         for (change, problem) in zip(changes, problems) where problem == nil {
-            node.confirmedSettings[change.path] = change.body
-            if change.path == Self.clockPath { self.telemetry.wrongClocks.settle(clocks) }
+            node.confirmedSettings[change.target] = change.body
+            if change.target == NodeAPI.setClock.path { self.telemetry.wrongClocks.settle(clocks) }
         }
         if let problem = problems.compactMap({ $0 }).first { return [problem] }
         node.hasSettings = true
@@ -121,50 +123,40 @@ import Topology
         switch result {
         case .success(let answer) where answer.status == 200: nil
         case .success(let answer):
-            "\(name) rejected the settings: \(answer.json?["error"]?.string ?? answer.text)"
+            "\(name) rejected the settings: "
+                + ((try? answer.json?.decoded(as: APIError.Body.self))?.error ?? answer.text)
         case .failure(let failure): "\(name): \(failure.description)"
         }
     }
 
     /// The requests that set the links, the clock and the replication of a node.
-    private func settings(of node: Int) -> [(path: String, body: JSONValue)] {
-        let (plan, nodes, topology) = (
-            self.processes.plan, self.processes.nodes, self.cluster.topology
-        )
-        let inbound = plan.links.inbound(to: node).filter { !nodes[$0.source].isGone }
-        let links = inbound.map { source, settings -> JSONValue in
-            [
-                "from": .string(nodes[source].name),
-                "latencyUs": .integer(settings.latency / 1_000),
-                "jitterUs": .integer(settings.jitter / 1_000),
-                "lossPpm": .integer(settings.lossPerMillion),
-                "bandwidth": settings.bandwidth.map { .integer($0) } ?? .null,
-                "cut": .bool(settings.isCut),
-            ]
+    private func settings(of node: NodeProcess) -> [HTTPClient.Request] {
+        let (plan, nodes) = (self.processes.plan, self.processes.nodes)
+        let (regions, region) = (self.cluster.topology.regions, Int(node.node.region.rank))
+        let inbound = plan.links.inbound(to: node.index).filter { !nodes[$0.source].isGone }
+        var links = NodeAPI.LinksRequest()
+        links.links = inbound.map { source, settings in
+            NodeAPI.Link {
+                ($0.from, $0.cut) = (nodes[source].name, settings.isCut)
+                ($0.latencyUs, $0.jitterUs) = (settings.latency / 1_000, settings.jitter / 1_000)
+                ($0.lossPpm, $0.bandwidth) = (UInt64(settings.lossPerMillion), settings.bandwidth)
+            }
         }
-        let cuts = plan.links.outboundCuts(of: node).map { JSONValue.string(nodes[$0].name) }
-        let clock = plan.clock(of: node)
-        let region = Int(nodes[node].node.region.rank)
-        let paused = plan.pausedTargets(of: region).map {
-            JSONValue.string(topology.regions[$0].name)
+        links.outboundCut = plan.links.outboundCuts(of: node.index).map { nodes[$0].name }
+        let skew = plan.clock(of: node.index)
+        let clock = NodeAPI.ClockRequest {
+            ($0.offsetNs, $0.driftPpm) = (skew.offsetNanoseconds, Int64(skew.driftPPM))
         }
-        let tables = plan.pausedTables(of: region).map { table, target -> JSONValue in
-            ["table": .string(table), "to": .string(topology.regions[target].name)]
+        var replication = NodeAPI.ReplicationRequest()
+        replication.paused = plan.pausedTargets(of: region).map { regions[$0].name }
+        replication.tables = plan.pausedTables(of: region).map { table, target in
+            .init { ($0.table, $0.to) = (table, regions[target].name) }
         }
-        let denied = plan.deniedTables(in: region).map { JSONValue.array($0.map { .string($0) }) }
+        replication.denied = plan.deniedTables(in: region).map { .named($0) } ?? .all
         return [
-            ("/_atoll/links", ["links": .array(links), "outboundCut": .array(cuts)]),
-            (
-                Self.clockPath,
-                [
-                    "offsetNs": .integer(clock.offsetNanoseconds),
-                    "driftPpm": .integer(clock.driftPPM),
-                ]
-            ),
-            (
-                "/_atoll/replication",
-                ["paused": .array(paused), "tables": .array(tables), "denied": denied ?? "all"]
-            ),
+            NodeAPI.setLinks.request(links, port: node.port),
+            NodeAPI.setClock.request(clock, port: node.port),
+            NodeAPI.setReplication.request(replication, port: node.port),
         ]
     }
 }

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import Foundation
 import JSON
 import Testing
@@ -177,27 +178,35 @@ private func refusal(_ line: String) -> UsageError? {
     func choice() throws {
         #expect(try parsed("faults").choice.isEmpty)
         let view = FaultView(.plain, choice: try parsed("faults --cluster mine").choice)
-        #expect(view.injected(["id": "f1"]).hasSuffix("heal it: atoll heal f1 --cluster mine\n"))
+        #expect(
+            view.injected(.init { $0.id = "f1" }).hasSuffix(
+                "heal it: atoll heal f1 --cluster mine\n"
+            )
+        )
     }
 
     @Test("every kind of fault has a command, and the other way round")
     func faultsMatchCommands() {
         let commands = CommandCatalog.all.filter { $0.path[0] == "fault" }.map { $0.path[1] }
-        #expect(Set(commands) == Set(FaultRegistry.kinds.map { $0.kind }))
+        #expect(Set(commands + ["pause"]) == Set(FaultSpec.Kind.names))
     }
 }
 
 @Suite("Command lines of faults become requests") struct FaultCommandTests {
+    private static func body(_ line: String) throws -> JSONValue {
+        JSONValue(encoding: try FaultCommand.request(try parsed(line)))
+    }
+
     @Test("quantities are sent in the units of the control API")
     func slow() throws {
         let line =
             "fault slow us-east-1 rest --latency 1.5ms --jitter 2ms --loss 2% "
             + "--bandwidth 8Mbit --for 30s --one-way"
-        let json = try FaultCommand.request(try parsed(line))
+        let json = try Self.body(line)
         #expect(
             json == [
-                "kind": "slow", "a": "us-east-1", "b": "rest", "latencyUs": 1500, "jitterUs": 2000,
-                "lossPpm": 20_000, "bandwidth": 1_000_000, "forMs": 30_000, "oneWay": true,
+                "kind": "slow", "a": "us-east-1", "b": "rest", "oneWay": true, "latencyUs": 1500,
+                "jitterUs": 2000, "lossPpm": 20_000, "bandwidth": 1_000_000, "forMs": 30_000,
             ]
         )
     }
@@ -205,32 +214,32 @@ private func refusal(_ line: String) -> UsageError? {
     @Test("targets are named as the kind of fault names them")
     func targets() throws {
         #expect(
-            try FaultCommand.request(try parsed("fault clock n --offset -2s --drift 40ppm")) == [
+            try Self.body("fault clock n --offset -2s --drift 40ppm") == [
                 "kind": "clock", "target": "n", "offsetNs": -2_000_000_000, "driftPpm": 40,
             ]
         )
         #expect(
-            try FaultCommand.request(
-                try parsed("fault endpoint r --shape errors --error 503")
-            ) == ["kind": "endpoint", "region": "r", "shape": "errors", "error": "503"]
+            try Self.body("fault endpoint r --shape errors --error 503") == [
+                "kind": "endpoint", "region": "r", "shape": "errors", "error": "503",
+            ]
         )
         #expect(
-            try FaultCommand.request(try parsed("fault region-down r --for 1s")) == [
+            try Self.body("fault region-down r --for 1s") == [
                 "kind": "region-down", "region": "r", "forMs": 1_000,
             ]
         )
         #expect(
-            try FaultCommand.request(try parsed("fault pause-replication a")) == [
+            try Self.body("fault pause-replication a") == [
                 "kind": "pause-replication", "a": "a",
             ]
         )
         #expect(
-            try FaultCommand.request(try parsed("fault restart n --wipe")) == [
+            try Self.body("fault restart n --wipe") == [
                 "kind": "restart", "target": "n", "wipe": true,
             ]
         )
         #expect(
-            try FaultCommand.request(try parsed("fault kill n --wipe --force")) == [
+            try Self.body("fault kill n --wipe --force") == [
                 "kind": "kill", "target": "n", "wipe": true, "force": true,
             ]
         )

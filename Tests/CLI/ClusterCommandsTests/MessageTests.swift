@@ -1,6 +1,8 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import EventLoop
+import FaultModel
 import Glibc
 import JSON
 import Testing
@@ -11,7 +13,7 @@ import Topology
         let text = "regions: [us-east-1, eu-west-1]\nnetwork: {latency: none}\n"
         let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
         return try #require(throws: FaultError.self) {
-            try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
+            try Fault(json.decoded(as: FaultRequest.self).spec, FaultTargets(topology))
         }
     }
 
@@ -44,22 +46,23 @@ import Topology
 @Suite("Faults for people") struct FaultViewTests {
     @Test("one that is still being measured is listed as such")
     func measuring() {
-        var fault: JSONValue = [
-            "id": "f1", "title": "slow a ⇄ b +12s", "ageMs": 3_000, "remainingMs": 30_000,
-            "measuring": true, "measurements": [],
-        ]
+        var fault = FaultStatus {
+            ($0.id, $0.title, $0.measuring) = ("f1", "slow a ⇄ b +12s", true)
+            ($0.ageMs, $0.remainingMs) = (3_000, 30_000)
+        }
         func row() -> String? {
-            let lines = FaultView(.plain, choice: "").list(["faults": [fault]]).split(
-                separator: "\n"
-            )
+            let lines = FaultView(.plain, choice: "").list([fault]).split(separator: "\n")
             return lines.dropFirst().first.map { String($0) }
         }
         #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
-        fault["measuring"] = false
-        fault["measurements"] = [["what": "a → b", "before": "70 ms", "after": "12 s"]]
+        fault.measuring = false
+        fault.measurements = [
+            .init("a → b", before: "70 ms", after: "12 s", expected: "", ok: true)
+        ]
         #expect(row()?.hasSuffix("3.0 s    30.0 s  a → b: 70 ms → 12 s") == true)
-        fault["measurements"] = [
-            ["what": "links of a", "before": "not measured", "after": "not measured"]
+        let none = "not measured"
+        fault.measurements = [
+            .init("links of a", before: none, after: none, expected: "", ok: true)
         ]
         #expect(row()?.hasSuffix("30.0 s  links of a: not measured") == true)
     }
@@ -72,9 +75,9 @@ import Topology
         ] as [(FaultStatus.End?, String)]
     )
     func late(end: FaultStatus.End?, text: String) {
-        var fault: JSONValue = ["id": "f1", "title": "kill a"]
-        if let end { fault["endedBefore"] = .string(end.rawValue) }
-        #expect(FaultView(.plain, choice: "").healed(["healed": [fault]], isAll: false) == text)
+        let fault = FaultStatus { ($0.id, $0.title, $0.endedBefore) = ("f1", "kill a", end) }
+        let report = HealReport { $0.healed = [fault] }
+        #expect(FaultView(.plain, choice: "").healed(report, isAll: false) == text)
     }
 }
 

@@ -1,4 +1,5 @@
 import ClusterCommands
+import ControlAPI
 import JSON
 import Primitives
 import Testing
@@ -87,14 +88,20 @@ import Testing
     @Test("a fault that did not end well fails, unless force gave up what is lost")
     func exitCodes() {
         func code(whole: Bool, expected: String) -> Int32 {
-            FaultCommand.exitCode([
-                "measurements": [["what": "us-a", "expected": .string(expected)]],
-                "refill": ["whole": .bool(whole)],
-            ])
+            let measurement = Measurement(
+                "us-a",
+                before: "",
+                after: "",
+                expected: expected,
+                ok: true
+            )
+            return FaultCommand.exitCode(
+                .init { $0.measurements = [measurement] },
+                isRebuilt: whole
+            )
         }
         #expect(code(whole: true, expected: "another process") == 0)
         #expect(code(whole: false, expected: "another process") == 1)
         #expect(code(whole: false, expected: "as --force allows") == 0)
-        #expect(FaultCommand.exitCode(["measurements": []]) == 0, "it took no disk")
     }
 }

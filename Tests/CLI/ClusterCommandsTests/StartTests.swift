@@ -1,4 +1,5 @@
 import ClusterCommands
+import ClusterFiles
 import CommandKit
 import EventLoop
 import Glibc

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlServer
 import EventLoop
 import Glibc
 import HTTP

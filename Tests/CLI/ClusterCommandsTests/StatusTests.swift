@@ -1,5 +1,7 @@
 import ClusterCommands
+import ClusterReports
 import CommandKit
+import FaultModel
 import JSON
 import Testing
 

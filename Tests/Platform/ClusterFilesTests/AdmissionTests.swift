@@ -1,3 +1,4 @@
+import ClusterFiles
 import CommandKit
 import Foundation
 import Testing

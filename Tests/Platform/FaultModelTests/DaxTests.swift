@@ -1,3 +1,5 @@
+import ClusterFiles
+import FaultModel
 import HTTP
 import Testing
 import Topology

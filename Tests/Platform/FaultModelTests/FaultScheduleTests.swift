@@ -1,3 +1,5 @@
+import ControlAPI
+import FaultModel
 import JSON
 import Primitives
 import Testing
@@ -10,8 +12,9 @@ import Topology
         json["kind"] = .string(kind)
         json["target"] = "us-east-1-a"
         let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
-        let arguments = FaultArguments(topology: topology, json: json)
-        return try FaultSchedule(arguments, of: try FaultRegistry.fault(arguments))
+        let request: FaultRequest = try json.decoded()
+        let fault = try Fault(request.spec, FaultTargets(topology))
+        return try FaultSchedule(request.timing, of: fault, in: topology)
     }
 
     @Test("ends with the last occurrence, unless only a heal ends the fault")

@@ -1,3 +1,4 @@
+import ClusterProcesses
 import Primitives
 import Testing
 

@@ -1,3 +1,5 @@
+import FaultModel
+import Faults
 import Primitives
 import Testing
 import Topology

@@ -1,4 +1,7 @@
 import CommandKit
+import ControlAPI
+import FaultModel
+import Faults
 import HTTPClient
 import JSON
 import Primitives

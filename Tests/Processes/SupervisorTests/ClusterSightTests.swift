@@ -1,3 +1,5 @@
+import ClusterFiles
+import ClusterReports
 import JSON
 import Primitives
 import Supervisor

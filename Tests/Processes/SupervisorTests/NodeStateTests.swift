@@ -1,4 +1,6 @@
 import ClusterCommands
+import ClusterProcesses
+import ClusterReports
 import CommandKit
 import JSON
 import Supervisor

@@ -1,7 +1,9 @@
 import ClusterCommands
+import ClusterReports
 import CommandKit
 import Dashboard
 import JSON
+import Telemetry
 import Testing
 
 @Suite("What is seen of caches") struct CacheWatchTests {

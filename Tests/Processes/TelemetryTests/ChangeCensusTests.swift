@@ -1,6 +1,7 @@
 import ClusterCommands
 import CommandKit
 import JSON
+import Telemetry
 import Testing
 
 private let regions = ["us", "eu", "ap"]

@@ -2,6 +2,7 @@ import ClusterCommands
 import CommandKit
 import Glibc
 import JSON
+import Telemetry
 import Testing
 import Topology
 

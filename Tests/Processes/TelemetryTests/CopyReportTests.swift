@@ -1,4 +1,6 @@
+import ClusterReports
 import JSON
+import Telemetry
 import Testing
 
 /// What nodes answer to `GET /_atoll/copies`; each a region of three, `r-a`, `r-b` and `r-c`.

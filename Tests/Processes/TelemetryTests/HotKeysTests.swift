@@ -1,5 +1,6 @@
 import JSON
 import Primitives
+import Telemetry
 import Testing
 
 @Suite("Hot keys of several nodes and times") struct HotKeysTests {

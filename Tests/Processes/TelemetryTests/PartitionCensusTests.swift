@@ -1,5 +1,7 @@
+import ClusterReports
 import CommandKit
 import JSON
+import Telemetry
 import Testing
 
 @Suite("What is shown of partitions") struct PartitionCensusTests {

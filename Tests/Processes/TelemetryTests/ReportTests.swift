@@ -1,6 +1,7 @@
 import CommandKit
 import JSON
 import Primitives
+import Telemetry
 import Testing
 
 @Suite("Lag of a region is merged from its nodes' counts") struct LagReportTests {

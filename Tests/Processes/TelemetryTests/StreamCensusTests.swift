@@ -1,6 +1,7 @@
 import ClusterCommands
 import CommandKit
 import JSON
+import Telemetry
 import Testing
 
 /// What a node says that leads these partitions of the stream of "music", of two.

@@ -1,4 +1,6 @@
+import ClusterReports
 import Primitives
+import Telemetry
 import Testing
 
 /// Three regions where the last writer wins, which tell each other of every write some time later.

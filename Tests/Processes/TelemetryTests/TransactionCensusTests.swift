@@ -1,6 +1,7 @@
 import ClusterCommands
 import CommandKit
 import JSON
+import Telemetry
 import Testing
 
 private let second: UInt64 = 1_000_000_000

@@ -1,5 +1,6 @@
 import CommandKit
 import JSON
+import Telemetry
 import Testing
 
 private let second: UInt64 = 1_000_000_000

@@ -1,6 +1,8 @@
 import Dashboard
 import JSON
+import Telemetry
 import Testing
+import Timeline
 
 private let second: UInt64 = 1_000_000_000
 

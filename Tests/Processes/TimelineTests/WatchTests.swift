@@ -1,7 +1,10 @@
 import CommandKit
+import ControlServer
 import EventLoop
 import HTTP
+import JSON
 import Testing
+import Timeline
 
 @Suite("Who may ask the control API") struct DoorkeeperTests {
     private func status(_ lines: String...) throws -> Int? {

@@ -5,7 +5,6 @@ import EventLoop
 public import FaultModel
 import Glibc
 import HTTPClient
-import JSON
 public import Topology
 
 /// A node's wall clock, compared with the machine's.
@@ -88,11 +87,8 @@ extension ClusterProbes {
     /// later than it was ahead. Hybrid clocks that saw such a stamp count on from there.
     private func stampsAhead(of lead: Int64) async -> [Measurement] {
         guard lead > 0 else { return [] }
-        let reports = await self.processes.liveness(of: self.processes.members.map(\.index)).map {
-            result -> UInt64? in
-            guard case .success(let answer) = result else { return nil }
-            return answer.json?["greatestStampNs"]?.uint64
-        }
+        let nodes = self.processes.members.map(\.index)
+        let reports = await self.statuses(of: nodes).map { $0?.greatestStampNs }
         let now = TimeText.now
         let greatest = min(reports.compactMap { $0 }.max() ?? 0, now + UInt64(lead))
         guard greatest > now + Self.stampsAheadMin else { return [] }
@@ -144,18 +140,18 @@ extension ClusterProbes {
     ) async -> [(error: Int64, at: UInt64, settings: ClockSettings)?] {
         // The machine's wall clock minus its monotonic one.
         let offset = Int64(readClock(CLOCK_REALTIME)) - Int64(readClock(CLOCK_MONOTONIC))
-        return await self.processes.liveness(of: nodes).map { result in
-            guard case .success(let answer) = result, let json = answer.json,
-                let wall = json["wallTimeNs"]?.int, let monotonic = json["monotonicNs"]?.int
-            else { return nil }
+        return await self.statuses(of: nodes).map { status in
+            guard let status else { return nil }
             let settings = ClockSettings(
-                offsetNanoseconds: Int64(json["clock"]?["offsetNs"]?.int ?? 0),
-                driftPPM: Int32(truncatingIfNeeded: json["clock"]?["driftPpm"]?.int ?? 0)
+                offsetNanoseconds: status.clock.offsetNs,
+                driftPPM: status.clock.driftPpm
             )
-            // One on another host tells that of its own.
-            let zero = self.processes.hosts == nil ? nil : json["exactZeroNs"]?.int
-            let error = Int64(wall) - Int64(monotonic) - (zero.map(Int64.init) ?? offset)
-            return (error, UInt64(max(0, monotonic)), settings)
+            // A node on another host reports the offset of its own machine.
+            let zero = self.processes.hosts == nil ? nil : status.exactZeroNs
+            let lead = Int64(clamping: status.wallTimeNs) - Int64(clamping: status.monotonicNs)
+            return (
+                lead - (zero.map(Int64.init(clamping:)) ?? offset), status.monotonicNs, settings
+            )
         }
     }
 

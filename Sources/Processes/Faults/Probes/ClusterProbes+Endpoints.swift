@@ -116,13 +116,13 @@ extension ClusterProbes {
     }
 
     private func errorRules(_ region: Int) async -> Int? {
-        let question = HTTPClient.Request.status(
-            of: self.cluster.ports.gateway,
+        let (name, port) = (self.cluster.topology.regions[region].name, self.cluster.ports.gateway)
+        let status = await self.cluster.http.call(
+            GatewayAPI.status,
+            port: port,
             timeoutMilliseconds: 5_000
         )
-        let name = self.cluster.topology.regions[region].name
-        let regions = (try? await self.cluster.http.send(question).get())?.json?.list("regions")
-        return regions?.first { $0["region"]?.string == name }?["errorRules"]?.int
+        return status?.regions.first { $0.region == name }?.errorRules
     }
 
     /// Looks the region's name up at the cluster's name server.

@@ -4,7 +4,6 @@ public import ControlAPI
 import EventLoop
 public import FaultModel
 import HTTPClient
-import JSON
 public import Primitives
 
 /// A directed link, and what a probe should see on it.
@@ -72,22 +71,18 @@ extension ClusterProbes {
     public func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
         let requests = links.map { link, expectation in
             let timeout = expectation.timeoutMilliseconds + self.detour(of: link) / 1_000_000
-            return HTTPClient.Request(
-                "POST",
-                "/_atoll/probe",
-                port: self.processes.nodes[link.source].port,
-                body: [
-                    "to": .string(self.processes.nodes[link.target].name), "count": .integer(count),
-                    "timeoutMs": .integer(timeout),
-                ],
-                timeoutMilliseconds: timeout + 2_000
-            )
+            let request = NodeAPI.ProbeRequest {
+                $0.to = self.processes.nodes[link.target].name
+                ($0.count, $0.timeoutMs) = (count, Int(timeout))
+            }
+            let port = self.processes.nodes[link.source].port
+            return NodeAPI.probe.request(request, port: port, timeoutMilliseconds: timeout + 2_000)
         }
-        let answers = await self.cluster.http.gather(requests).map(\.okJSON)
-        var probes = answers.map { $0.flatMap(LinkProbe.init(json:)) }
-        let arrivals = await self.arrivals(links, answers.map { $0?["run"]?.uint64 })
+        let answers = await self.cluster.http.gather(requests).map(NodeAPI.probe.response)
+        var probes = answers.map { $0.map(LinkProbe.init) }
+        let arrivals = await self.arrivals(links, answers.map { $0?.run })
         for (index, told) in arrivals.enumerated() {
-            probes[index]?.arrived = told?["arrived"]?.int
+            probes[index]?.arrived = told?.arrived
             if links[index].expectation.mayOutlast {
                 probes[index]?.patience = LinkExpectation.patienceMax
             }
@@ -113,8 +108,8 @@ extension ClusterProbes {
         }
         for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
         {
-            let arrived = told?["arrived"]?.int ?? 0
-            let rate = told?["bytesPerSecond"]?.uint64
+            let arrived = told?.arrived ?? 0
+            let rate = told?.bytesPerSecond
             probes[index]?.throughput =
                 arrived < 2 ? .nothing : rate.map { .bytesPerSecond($0) } ?? .atOnce
         }
@@ -129,8 +124,8 @@ extension ClusterProbes {
         for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
         {
             probes[index]?.losses = LossReading(
-                lost: told?["lost"]?.int ?? 0,
-                among: told?["among"]?.int ?? 0
+                lost: told?.lost ?? 0,
+                among: told?.among ?? 0
             )
         }
     }
@@ -142,26 +137,22 @@ extension ClusterProbes {
 
     /// Sends bursts over links and waits until they arrived, or should have; what their receivers
     /// say.
-    private func send(_ bursts: [Burst?], _ links: [ProbedLink]) async -> [JSONValue?] {
+    private func send(_ bursts: [Burst?], _ links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
         guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
         var runs: [UInt64?] = links.map { _ in nil }
         let loaded = links.indices.filter { bursts[$0] != nil }
         let requests = loaded.map { index -> HTTPClient.Request in
             let burst = bursts[index] ?? Burst(frames: 0, bytes: 0, spanMilliseconds: 0)
-            return HTTPClient.Request(
-                "POST",
-                "/_atoll/load",
-                port: self.processes.nodes[links[index].link.source].port,
-                body: [
-                    "to": .string(self.processes.nodes[links[index].link.target].name),
-                    "frames": .integer(burst.frames), "bytes": .integer(burst.bytes),
-                    "spanMs": .integer(burst.spanMilliseconds),
-                ],
-                timeoutMilliseconds: burst.spanMilliseconds + 2_000
-            )
+            let (link, span) = (links[index].link, burst.spanMilliseconds)
+            let request = NodeAPI.LoadRequest {
+                $0.to = self.processes.nodes[link.target].name
+                ($0.frames, $0.bytes, $0.spanMs) = (burst.frames, burst.bytes, Int(span))
+            }
+            let port = self.processes.nodes[link.source].port
+            return NodeAPI.load.request(request, port: port, timeoutMilliseconds: span + 2_000)
         }
         for (index, result) in zip(loaded, await self.cluster.http.gather(requests)) {
-            runs[index] = result.okJSON?["run"]?.uint64
+            runs[index] = NodeAPI.load.response(result)?.run
         }
         let delay = loaded.map { links[$0].expectation.burstDelay }.max() ?? 0
         let patience = loaded.map { links[$0].expectation.burstPatience }.max() ?? 0
@@ -170,7 +161,7 @@ extension ClusterProbes {
         while true {
             let told = await self.arrivals(links, runs)
             let isComplete = loaded.allSatisfy { index in
-                told[index]?["arrived"]?.int == bursts[index]?.frames
+                told[index]?.arrived == bursts[index]?.frames
             }
             if isComplete || self.cluster.loop.now > deadline { return told }
             await self.cluster.loop.sleep(milliseconds: 50)
@@ -178,18 +169,20 @@ extension ClusterProbes {
     }
 
     /// What the targets of links say arrived of runs; nil where there is no run, or no answer.
-    private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [JSONValue?] {
+    private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
         let asked = links.indices.filter { runs[$0] != nil }
         let requests = asked.map { index -> HTTPClient.Request in
-            let source = self.processes.nodes[links[index].link.source].name
-            let latency = links[index].expectation.forward.latency / 1_000
-            let query = "from=\(source)&run=\(runs[index] ?? 0)&latencyUs=\(latency)"
-            let port = self.processes.nodes[links[index].link.target].port
-            return .init("GET", "/_atoll/arrivals?" + query, port: port, timeoutMilliseconds: 1_000)
+            let (link, expectation) = links[index]
+            let request = NodeAPI.ArrivalsRequest {
+                ($0.from, $0.run) = (self.processes.nodes[link.source].name, runs[index] ?? 0)
+                $0.latencyUs = expectation.forward.latency / 1_000
+            }
+            let port = self.processes.nodes[link.target].port
+            return NodeAPI.arrivals.request(request, port: port, timeoutMilliseconds: 1_000)
         }
-        var told: [JSONValue?] = links.map { _ in nil }
+        var told: [NodeAPI.Arrivals?] = links.map { _ in nil }
         for (index, result) in zip(asked, await self.cluster.http.gather(requests)) {
-            told[index] = result.okJSON
+            told[index] = NodeAPI.arrivals.response(result)
         }
         return told
     }

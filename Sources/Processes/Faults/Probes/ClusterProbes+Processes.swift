@@ -4,7 +4,6 @@ import ControlAPI
 import EventLoop
 import FaultModel
 import HTTPClient
-import JSON
 
 /// Verifies faults on processes by sending each node a request.
 extension ClusterProbes {
@@ -49,13 +48,10 @@ extension ClusterProbes {
 
     private static func facts(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
     {
-        guard case .success(let answer) = result, let pid = answer.json?["pid"]?.int else {
-            return (nil, nil, "not running")
-        }
-        let incarnation = answer.json?["incarnation"]?.int
+        guard let status = NodeAPI.status.response(result) else { return (nil, nil, "not running") }
+        let (pid, incarnation) = (Int(status.pid), Int(status.incarnation))
         // A wiped node has no incarnation until a majority of the catalog admits it.
-        let suffix =
-            incarnation.map { $0 == 0 ? ", not rejoined yet" : ", incarnation \($0)" } ?? ""
+        let suffix = incarnation == 0 ? ", not rejoined yet" : ", incarnation \(incarnation)"
         return (pid, incarnation, "process \(pid)\(suffix)")
     }
 
@@ -116,7 +112,7 @@ extension ClusterProbes {
     private static func text(_ result: HTTPResult) -> String {
         switch result {
         case .success(let answer):
-            let pid = answer.json?["pid"]?.int.map { "process \($0) " } ?? ""
+            let pid = NodeAPI.status.response(result).map { "process \($0.pid) " } ?? ""
             return "\(pid)responds in \(Figures.duration(answer.elapsed))"
         case .failure(let failure): return failure.description
         }

@@ -3,19 +3,13 @@ import CommandKit
 import ControlAPI
 import FaultModel
 import HTTPClient
-import JSON
 import Primitives
 import Topology
 
 extension ClusterProbes {
     /// The regions to which each node says it sends nothing; nil without an answer.
     func pausedReplication(of nodes: [Int]) async -> [[String]?] {
-        await self.processes.liveness(of: nodes).map { result in
-            guard case .success(let answer) = result,
-                let regions = answer.json?["pausedReplication"]?.array
-            else { return nil }
-            return regions.compactMap(\.string).sorted()
-        }
+        await self.statuses(of: nodes).map { $0?.pausedReplication.sorted() }
     }
 
     func replicationProbe(_ pairs: Set<RegionPair>, _ change: PlanChange) -> Probe {

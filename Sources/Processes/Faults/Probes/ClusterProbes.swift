@@ -1,6 +1,7 @@
 import ClusterFiles
 public import ClusterProcesses
 public import CommandKit
+import ControlAPI
 public import FaultModel
 import Primitives
 import Topology
@@ -46,6 +47,11 @@ import Topology
             )
         }
         return probes
+    }
+
+    /// The status of each of these nodes; nil for one that does not respond.
+    func statuses(of nodes: [Int]) async -> [NodeAPI.Status?] {
+        await self.processes.liveness(of: nodes).map(NodeAPI.status.response)
     }
 
     /// The nodes of these regions that accept requests.

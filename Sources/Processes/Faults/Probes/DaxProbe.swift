@@ -5,7 +5,6 @@ import ControlAPI
 import EventLoop
 import FaultModel
 import HTTPClient
-import JSON
 
 /// Verifies a fault on DAX nodes, and reports which node is the primary afterward.
 @MainLoop final class DaxProbe {
@@ -15,8 +14,9 @@ import JSON
 
         var text: String {
             switch self.result {
-            case .success(let answer):
-                let items = answer.json?["items"]?.int.map { " with " + Figures.count($0, "item") }
+            case .success:
+                let status = DaxNodeAPI.status.response(self.result)
+                let items = status.map { " with " + Figures.count($0.items, "item") }
                 return "process \(self.pid ?? 0) responds" + (items ?? "")
             case .failure(let failure): return failure.description
             }
@@ -52,8 +52,8 @@ import JSON
         let pids = self.nodes.map(\.pid)
         let results = await self.cluster.http.gather(
             self.nodes.map {
-                .status(
-                    of: $0.port,
+                DaxNodeAPI.status.request(
+                    port: $0.port,
                     timeoutMilliseconds: Processes.probeTimeout(forSilence: $0.isStopped)
                 )
             }

@@ -5,7 +5,6 @@ import ControlAPI
 import EventLoop
 import FaultModel
 import HTTPClient
-import JSON
 import Primitives
 import Topology
 
@@ -38,21 +37,18 @@ import Topology
 
     /// As the leader of the region's catalog has them; nil without one.
     private func replicas() async -> Replicas? {
-        let reports = await self.processes.liveness(of: self.probes.listening(in: [self.region]))
-            .compactMap { try? $0.get().json }
-        guard let leader = reports.first(where: { $0["catalog"]?["leader"] == $0["node"] }) else {
-            return nil
-        }
+        let statuses = await self.probes.statuses(of: self.probes.listening(in: [self.region]))
+        guard
+            let leader = statuses.compactMap({ $0 }).first(where: { $0.catalog.leader == $0.node })
+        else { return nil }
         var replicas = Replicas()
-        for table in leader.list("tables") {
-            guard let name = table["name"]?.string, table["status"]?.string != TableReport.keyless,
-                self.tables.isEmpty || self.tables.contains(name)
-            else { continue }
-            let isGlobal = table.list("replicas").count > 1
-            if let denial = table["denial"] {
-                replicas[name] = denial["leftMs"] == .null ? .lost : isGlobal ? .denied : nil
-            } else if isGlobal, table["status"] == "ACTIVE" {
-                replicas[name] = .authorized
+        for table in leader.tables where table.status != TableReport.keyless {
+            guard self.tables.isEmpty || self.tables.contains(table.name) else { continue }
+            let isGlobal = table.replicas.count > 1
+            if let denial = table.denial {
+                replicas[table.name] = denial.leftMs == nil ? .lost : isGlobal ? .denied : nil
+            } else if isGlobal, table.status == "ACTIVE" {
+                replicas[table.name] = .authorized
             }
         }
         return replicas

@@ -1,5 +1,5 @@
 import CommandKit
-public import JSON
+import ControlAPI
 public import Primitives
 
 /// What was measured on the way from one node to another: round trips by the sender, from
@@ -26,14 +26,9 @@ public struct LinkProbe: Equatable, Sendable {
         self.arrived = arrived
     }
 
-    public init?(json: JSONValue) {
-        guard let roundTrips = json["roundTripsUs"]?.array else { return nil }
-        self.init(
-            roundTrips: roundTrips.compactMap(\.uint64),
-            lost: json["lost"]?.int ?? 0,
-            arrived: nil
-        )
-        self.distance = json["distanceUs"]?.uint64.map { .microseconds(min($0, 1 << 32)) }
+    init(_ response: NodeAPI.Probe) {
+        self.init(roundTrips: response.roundTripsUs, lost: response.lost, arrived: nil)
+        self.distance = response.distanceUs.map { .microseconds(min($0, 1 << 32)) }
     }
 
     /// The middle one, nanoseconds; nil when none came back.

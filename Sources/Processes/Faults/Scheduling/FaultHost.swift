@@ -1,6 +1,5 @@
 import CommandKit
 import FaultModel
-import JSON
 
 /// A step in the life of a fault, for logs and histories.
 public enum FaultEvent {

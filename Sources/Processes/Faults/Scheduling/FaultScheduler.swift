@@ -2,7 +2,6 @@ public import CommandKit
 public import ControlAPI
 import EventLoop
 public import FaultModel
-import JSON
 import Primitives
 public import Topology
 
