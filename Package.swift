@@ -324,13 +324,36 @@ let platform = folder(
             ["DNSFailover", "JSON", "Placement", "Primitives", "YAML"],
             files: "Data"
         ),
-        module("ControlAPI", ["HTTP", "HTTPClient", "JSON", "Topology"]),
+        module("ControlAPI", ["HTTP", "HTTPClient", "JSON", "Primitives", "Topology"]),
         module(
             "CommandKit",
             ["ControlAPI", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives", "Topology"]
         ),
-        module("Compression", ["CZlib", "CZstd", "HTTP"]),
+        module("Tracing", ["ControlAPI", "EventLoop", "HTTP", "HTTPClient", "Primitives"]),
+        module(
+            "ClusterFiles",
+            [
+                "Ciphers", "CommandKit", "ControlAPI", "EventLoop", "JSON", "Primitives",
+                "Topology", "Tracing",
+            ]
+        ),
         module("Dashboard", ["HTTP", "JSON", "Primitives"], files: "Page"),
+        module(
+            "ClusterReports",
+            ["CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "JSON", "Primitives"]
+        ),
+        module("Compression", ["CZlib", "CZstd", "HTTP"]),
+        module(
+            "ControlServer",
+            ["AWSProtocols", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "JSON"]
+        ),
+        module(
+            "FaultModel",
+            [
+                "ClusterFiles", "CommandKit", "ControlAPI", "HTTPClient", "JSON", "Primitives",
+                "Topology",
+            ]
+        ),
         module(
             "RocksStore",
             [
@@ -348,14 +371,20 @@ let platform = folder(
         ),
         module(
             "ObjectStore",
-            ["CCrypto", "CommandKit", "EventLoop", "HTTP", "JSON", "Primitives"]
+            ["CCrypto", "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives"]
         ),
         module("TLS", ["CTLS", "EventLoop"]),
-        module("Tracing", ["EventLoop", "HTTP", "JSON", "Primitives"]),
         tests("CiphersTests", ["Ciphers", "TestSupport"]),
+        tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
         tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
+        tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON", "Primitives"]),
         tests("DashboardTests", ["Dashboard", "JSON"]),
         tests("EventLoopTests", ["EventLoop", "TestSupport"]),
+        tests(
+            "FaultModelTests",
+            ["ClusterFiles", "ControlAPI", "FaultModel", "HTTP", "JSON", "Primitives", "Topology"]
+        ),
+        tests("HTTPClientTests", ["EventLoop", "HTTP", "HTTPClient", "TestSupport"]),
         tests(
             "RocksStoreTests",
             [
@@ -375,57 +404,101 @@ let processes = folder(
     "Processes",
     [
         module(
-            "Supervisor",
+            "ClusterProcesses",
             [
-                "AWSProtocols", "AutoScalingService", "BackupService", "Ciphers",
-                "CloudWatchService", "CommandKit", "DNSFailover", "Dashboard", "DaxControl",
-                "EventLoop", "FISService", "HTTP", "HTTPClient", "JSON", "KMSService", "Placement",
-                "Pricing", "Primitives", "TLS", "Throttling", "Topology", "Tracing",
+                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "ControlServer",
+                "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "HTTP", "HTTPClient",
+                "JSON", "Primitives", "TLS", "Topology", "Tracing",
+            ]
+        ),
+        module(
+            "Telemetry",
+            [
+                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit",
+                "ControlServer", "Dashboard", "EventLoop", "FaultModel", "HTTP", "HTTPClient",
+                "JSON", "Pricing", "Primitives", "Throttling", "Topology",
+            ]
+        ),
+        module(
+            "Faults",
+            [
+                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
+                "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "HTTPClient", "JSON",
+                "Primitives", "Telemetry", "Topology",
+            ]
+        ),
+        module(
+            "AWSServiceHosts",
+            [
+                "AWSProtocols", "AutoScalingService", "BackupService", "CloudWatchService",
+                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
+                "ControlServer", "DNSFailover", "DaxControl", "EventLoop", "FISService",
+                "FaultModel", "Faults", "HTTP", "HTTPClient", "JSON", "KMSService", "Primitives",
+                "Telemetry", "Throttling", "Topology",
             ]
         ),
         module(
             "Agent",
             [
-                "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON", "KMSService",
-                "Primitives", "Supervisor", "TLS", "Topology",
+                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "ControlServer",
+                "EventLoop", "HTTP", "HTTPClient", "JSON", "KMSService", "Primitives", "TLS",
+                "Topology",
             ]
         ),
         module(
             "DaxHost",
             [
-                "Compression", "DataModel", "DaxCore", "DaxWire", "DynamoAPI", "EventLoop",
-                "GlobalReplication", "HTTP", "JSON", "Primitives",
+                "Compression", "ControlAPI", "DataModel", "DaxCore", "DaxWire", "DynamoAPI",
+                "EventLoop", "GlobalReplication", "HTTP", "HTTPClient", "JSON", "Primitives",
             ]
         ),
         module(
             "Gateway",
             [
-                "Compression", "DNSFailover", "EventLoop", "HTTP", "JSON", "Primitives", "SigV4",
-                "TLS", "Tracing",
+                "Compression", "ControlAPI", "DNSFailover", "EventLoop", "HTTP", "HTTPClient",
+                "JSON", "Primitives", "SigV4", "TLS", "Tracing",
             ]
         ),
         module(
             "GatewayAuth",
             [
-                "AWSProtocols", "Audit", "Authorization", "CloudWatchService", "DynamoAPI",
-                "EventLoop", "FISService", "Gateway", "HTTP", "IAMPolicy", "JSON", "Primitives",
-                "SigV4", "Topology",
+                "AWSProtocols", "Audit", "Authorization", "CloudWatchService", "ControlAPI",
+                "DynamoAPI", "EventLoop", "FISService", "Gateway", "HTTP", "HTTPClient",
+                "IAMPolicy", "JSON", "Primitives", "SigV4", "Topology",
             ]
         ),
         module(
             "NodeHost",
             [
-                "Catalog", "Ciphers", "Compression", "DataModel", "DynamoAPI", "EventLoop",
-                "GlobalConsensus", "GlobalReplication", "HTTP", "History", "JSON", "Journaling",
-                "KMSService", "NodeCore", "PartitionStore", "Placement", "Primitives", "Raft",
-                "RaftGroups", "RocksStore", "TLS", "Throttling", "Topology", "Tracing",
+                "Catalog", "Ciphers", "Compression", "ControlAPI", "DataModel", "DynamoAPI",
+                "EventLoop", "GlobalConsensus", "GlobalReplication", "HTTP", "HTTPClient",
+                "History", "JSON", "Journaling", "KMSService", "NodeCore", "PartitionStore",
+                "Placement", "Primitives", "Raft", "RaftGroups", "RocksStore", "TLS", "Throttling",
+                "Topology", "Tracing",
             ]
         ),
         module(
             "Recorder",
             [
-                "DataModel", "DynamoAPI", "EventLoop", "Gateway", "HTTP", "History", "JSON",
-                "PartiQL",
+                "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "Gateway", "HTTP",
+                "HTTPClient", "History", "JSON", "PartiQL",
+            ]
+        ),
+        module(
+            "Timeline",
+            [
+                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
+                "ControlServer", "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "Faults",
+                "HTTP", "HTTPClient", "JSON", "Primitives", "Telemetry", "Topology",
+            ]
+        ),
+        module(
+            "Supervisor",
+            [
+                "AWSServiceHosts", "ClusterFiles", "ClusterProcesses", "ClusterReports",
+                "CommandKit", "ControlAPI", "ControlServer", "Dashboard", "EventLoop",
+                "FaultModel", "Faults", "HTTP", "HTTPClient", "JSON", "Placement", "Primitives",
+                "Telemetry", "Timeline", "Topology", "Tracing",
             ]
         ),
         module(
@@ -437,25 +510,47 @@ let processes = folder(
             ]
         ),
         tests("AgentTests", ["Agent", "Primitives", "Supervisor"]),
+        tests("ClusterProcessesTests", ["ClusterProcesses", "Primitives"]),
+        tests(
+            "FaultsTests",
+            [
+                "CommandKit", "ControlAPI", "FaultModel", "Faults", "HTTPClient", "JSON",
+                "Primitives", "Topology",
+            ]
+        ),
         tests(
             "GatewayTests",
             [
-                "Compression", "DataModel", "DynamoAPI", "EventLoop", "Gateway", "HTTP", "History",
-                "JSON", "NodeCore", "Recorder", "TestSupport",
+                "Compression", "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "Gateway",
+                "HTTP", "History", "JSON", "NodeCore", "Recorder", "TestSupport",
             ]
         ),
         tests(
             "NodeHostTests",
             [
-                "DynamoAPI", "EventLoop", "HTTP", "JSON", "NodeCore", "NodeHost", "Placement",
-                "Primitives", "TestSupport", "Throttling", "Topology",
+                "ControlAPI", "DynamoAPI", "EventLoop", "HTTP", "JSON", "NodeCore", "NodeHost",
+                "Placement", "Primitives", "TestSupport", "Throttling", "Topology",
             ]
         ),
         tests(
             "SupervisorTests",
             [
-                "ClusterCommands", "CommandKit", "Dashboard", "EventLoop", "HTTP", "HTTPClient",
-                "JSON", "Primitives", "Supervisor", "TestSupport", "Topology",
+                "ClusterCommands", "ClusterFiles", "ClusterProcesses", "ClusterReports",
+                "CommandKit", "JSON", "Primitives", "Supervisor",
+            ]
+        ),
+        tests(
+            "TelemetryTests",
+            [
+                "ClusterCommands", "ClusterReports", "CommandKit", "Dashboard", "JSON",
+                "Primitives", "Telemetry", "Topology",
+            ]
+        ),
+        tests(
+            "TimelineTests",
+            [
+                "CommandKit", "ControlServer", "Dashboard", "EventLoop", "HTTP", "JSON",
+                "Telemetry", "Timeline",
             ]
         ),
     ]
@@ -468,8 +563,8 @@ let cli = folder(
         module(
             "ClusterCommands",
             [
-                "AWSProtocols", "CommandKit", "DNSFailover", "EventLoop", "HTTP", "HTTPClient",
-                "JSON", "Primitives", "Supervisor", "Topology",
+                "AWSProtocols", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
+                "DNSFailover", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives", "Topology",
             ]
         ),
         module(
@@ -498,27 +593,28 @@ let cli = folder(
             "Experiments",
             [
                 "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
-                "ClusterCommands", "CommandKit", "DNSFailover", "Dashboard", "DynamoAPI",
-                "EventLoop", "ExperimentMetrics", "FISService", "HTTP", "HTTPClient", "History",
-                "JSON", "Pricing", "Primitives", "SimCommands", "Simulation", "Supervisor",
-                "TableTemplates", "Throttling", "Topology", "YAML",
+                "ClusterCommands", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
+                "DNSFailover", "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics",
+                "FISService", "FaultModel", "HTTP", "HTTPClient", "History", "JSON", "Pricing",
+                "Primitives", "SimCommands", "Simulation", "TableTemplates", "Throttling",
+                "Topology", "YAML",
             ],
             files: "Reports/Data"
         ),
         module(
             "Demos",
             [
-                "CommandKit", "EventLoop", "Experiments", "HTTPClient", "JSON", "Primitives",
-                "Supervisor", "TableTemplates", "Topology",
+                "ClusterFiles", "ClusterReports", "CommandKit", "EventLoop", "Experiments",
+                "HTTPClient", "JSON", "Primitives", "TableTemplates", "Topology",
             ]
         ),
         module("DeployManifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
         module(
             "Replays",
             [
-                "Checkers", "CommandKit", "Dashboard", "EventLoop", "ExperimentMetrics",
-                "Experiments", "HTTP", "History", "JSON", "Primitives", "SimCommands",
-                "Simulation", "Supervisor",
+                "Checkers", "CommandKit", "ControlServer", "Dashboard", "EventLoop",
+                "ExperimentMetrics", "Experiments", "HTTP", "History", "JSON", "Primitives",
+                "SimCommands", "Simulation",
             ]
         ),
         module(
@@ -538,20 +634,31 @@ let cli = folder(
         module(
             "SnapshotCommands",
             [
-                "CommandKit", "Compression", "EventLoop", "JSON", "Primitives", "Supervisor",
+                "ClusterFiles", "CommandKit", "Compression", "EventLoop", "JSON", "Primitives",
                 "Topology",
             ]
         ),
-        module("TopUI", ["CommandKit", "Dashboard", "EventLoop", "HTTP", "HTTPClient", "JSON"]),
+        module(
+            "TopUI",
+            ["CommandKit", "ControlAPI", "Dashboard", "EventLoop", "HTTP", "HTTPClient", "JSON"]
+        ),
         executable(
             "atoll",
             [
-                "Agent", "ClusterCommands", "CommandKit", "DataCommands", "DaxHost", "Demos",
-                "DeployManifests", "DynamoAPI", "EventLoop", "Experiments", "Gateway",
-                "GatewayAuth", "JSON", "Migration", "NodeHost", "Primitives", "Recorder",
-                "Replays", "SQLShell", "SecurityCommands", "SimCommands", "Simulation",
+                "Agent", "ClusterCommands", "ClusterFiles", "CommandKit", "DataCommands",
+                "DaxHost", "Demos", "DeployManifests", "DynamoAPI", "EventLoop", "Experiments",
+                "Gateway", "GatewayAuth", "JSON", "Migration", "NodeHost", "Primitives",
+                "Recorder", "Replays", "SQLShell", "SecurityCommands", "SimCommands", "Simulation",
                 "SnapshotCommands", "Supervisor", "TableJobs", "TableTemplates", "TopUI",
                 "Topology",
+            ]
+        ),
+        tests(
+            "ClusterCommandsTests",
+            [
+                "ClusterCommands", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
+                "ControlServer", "EventLoop", "FaultModel", "HTTP", "HTTPClient", "JSON",
+                "Primitives", "TestSupport", "Topology",
             ]
         ),
         tests(
@@ -587,8 +694,8 @@ let sharedTests: [Target] = [
             "DaxControl", "DaxCore", "DaxWire", "DynamoAPI", "Experiments", "Expressions",
             "FISService", "HTTP", "History", "IAMPolicy", "ImportExportFormats", "JSON",
             "Journaling", "KMSService", "NodeCore", "ObjectStore", "PartiQL", "PartitionStore",
-            "Placement", "Primitives", "Raft", "SigV4", "SnapshotCommands", "Supervisor",
-            "TableTemplates", "Topology", "Tracing", "YAML",
+            "Placement", "Primitives", "Raft", "SigV4", "SnapshotCommands", "TableTemplates",
+            "Topology", "Tracing", "YAML",
         ],
         path: "Tests/Fuzzing",
         exclude: ["Seeds", "Finds"],
@@ -616,7 +723,8 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     ])
     // Not at all where it is a tiny part, or where the target is only linked.
     let huge: Set = [
-        "ControlAPI", "ClusterFiles", "ClusterReports", "SimCommands", "Simulation", "Checkers", "ExperimentMetrics", "Dashboard",
+        "ControlAPI", "ClusterFiles", "ClusterReports", "SimCommands", "Simulation", "Checkers",
+        "ExperimentMetrics", "Dashboard",
         "Pricing", "BackupService",
         "DataCommands", "EventLoop", "CommandKit", "ClusterCommands", "Experiments",
         "TableTemplates",
