@@ -110,11 +110,11 @@ import Topology
                 before: "a",
                 after: "a",
                 expected: "b",
-                ok: isAsExpected,
+                ok: ok,
                 unproved: "it was so before"
             )
         }
-        #expect(measurement(true).json["unproved"]?.string == "it was so before")
-        #expect(measurement(false).json["unproved"] == JSONValue.null)
+        #expect(measurement(true).unproved == "it was so before")
+        #expect(measurement(false).unproved == nil)
     }
 }
