@@ -51,6 +51,20 @@ import Testing
         }
     }
 
+    @Test("commands reach a cluster through its API; only the executable imports its processes")
+    func commandsImportNoProcess() throws {
+        for target in SourceTree.targets where target.folder == "CLI" && target.name != "atoll" {
+            for file in try SourceTree.swiftFiles(of: target) {
+                for name in file.imports {
+                    #expect(
+                        Self.folderOfModule[name] != "Processes",
+                        "\(file.path) imports \(name)"
+                    )
+                }
+            }
+        }
+    }
+
     @Test("the checkers share no code with the database that they check")
     func checkersAreIndependent() throws {
         let checkers = ["History", "Checkers", "ExperimentMetrics"]

@@ -152,24 +152,20 @@ extension FaultController {
                 "the endpoint of \(self.cluster.topology.regions[region].name) does not respond"
             )
         }
-        var links: [DirectedLink] = []
-        for source in alive {
-            for target in alive where source != target {
-                links.append(DirectedLink(from: source, to: target))
-            }
-        }
-        let sample = self.probes.sample(of: links)
-        for measurement in await self.probes.verify(sample)
-        where !measurement.ok {
-            left.append(
-                "\(measurement.what): \(measurement.after), expected \(measurement.expected)"
-                    + Self.busyNote
-            )
-        }
-        return left
+        return left + (await self.wrongLinks(among: alive))
     }
 
-    /// Where processes wait for a processor, a link that is well measures as a slow one.
+    /// Describes the links of a sample that do not match the plan.
+    private func wrongLinks(among nodes: [Int]) async -> [String] {
+        let links = nodes.flatMap { source in
+            nodes.filter { $0 != source }.map { DirectedLink(from: source, to: $0) }
+        }
+        return await self.probes.verify(self.probes.sample(of: links)).filter { !$0.ok }.map {
+            "\($0.what): \($0.after), expected \($0.expected)" + Self.busyNote
+        }
+    }
+
+    /// Explains that a healthy link measures as slow when processes wait for a CPU.
     private static var busyNote: String {
         var load = 0.0
         let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))

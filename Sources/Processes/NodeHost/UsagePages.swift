@@ -16,7 +16,7 @@ struct UsagePages {
 
     var hasRoom: Bool { self.kept.count < Self.keptMax }
 
-    /// Serializes a `NodeAPI.Usage` directly, because its pages are large and are sent every second.
+    /// Serializes a `NodeAPI.Usage` directly, because it is large and is sent every second.
     func response(boot: UInt64, catalogVersion: UInt64, backfills: [BackfillShare]) -> [UInt8] {
         var writer = JSONWriter()
         writer.beginObject()

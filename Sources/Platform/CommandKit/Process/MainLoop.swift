@@ -131,7 +131,7 @@ private final class LoopExecutor: SerialExecutor, TaskExecutor, @unchecked Senda
 
     func checkIsolated() {
         guard let owner = self.owner, pthread_equal(owner, pthread_self()) != 0 else {
-            preconditionFailure("the fleet's loop is used from outside its thread")
+            preconditionFailure("the main loop is used from outside its thread")
         }
     }
 }
