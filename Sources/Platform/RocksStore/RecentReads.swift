@@ -7,7 +7,7 @@ struct RecentReads {
     /// Larger values cost RocksDB little by comparison.
     private static let valueBytesMax = 4_096
 
-    /// Empty until something is kept, and whenever the node is idle.
+    /// Empty until something is kept, and after each trim.
     private var places: [(key: StoredKey, value: [UInt8])?] = []
 
     private static func place(of key: StoredKey) -> Int {

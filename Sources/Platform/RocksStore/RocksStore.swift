@@ -219,11 +219,10 @@ public final class RocksStore: ItemStore {
         )
     }
 
-    /// Gives memory that was freed back to the system; takes milliseconds, so only a node that has
-    /// become idle asks.
+    /// Returns freed memory to the system, which can take a few milliseconds.
     ///
-    /// Flushed memtables and evicted blocks otherwise stay with the allocator: about 25 MB after a
-    /// burst of writes.
+    /// Flushed memtables and evicted blocks otherwise stay with the allocator, because live cache
+    /// blocks lie between them: about 10 MB under steady writes, and 25 MB after a burst.
     public func trimMemory() {
         self.recent.clear()
         atoll_trim_memory()

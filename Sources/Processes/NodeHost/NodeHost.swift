@@ -226,7 +226,7 @@ public final class NodeHost {
             self.loop.timer(
                 afterNanoseconds: Self.trimInterval,
                 everyNanoseconds: Self.trimInterval
-            ) { [unowned self] in self.trimIfIdle() }
+            ) { [unowned self] in self.reclaimResources() }
             self.loop.onTurnEnd = { [unowned self] in self.endTurn() }
             let client = self.port(self.member.clientPort)
             let host = self.member.host ?? "127.0.0.1"
@@ -411,15 +411,15 @@ public final class NodeHost {
         lane.add { [unowned self] isLate in if !isLate { self.submit(event) } }
     }
 
-    /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.
-    private func trimIfIdle() {
+    /// Returns freed memory while writes continue, and flushes what is left once they stop.
+    private func reclaimResources() {
         // A failed background flush may not stall any commit, but it keeps the journal growing.
         self.disk.resume()
         self.disk.reclaimSpace(among: self.topology.presentNodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
             self.owesTrim = true
-            return
+            return self.disk.trim()
         }
         self.disk.storage.rest()
         guard self.owesTrim else { return }
