@@ -1,4 +1,5 @@
 public import CommandKit
+public import ControlAPI
 
 /// The commands that start a cluster, or ask its supervisor.
 public enum CommandCatalog {
@@ -7,6 +8,23 @@ public enum CommandCatalog {
             separator: "\n\n"
         )
     )
+
+    /// Converts the words after `atoll fault` to a request, with the errors of that command.
+    @Sendable public static func parseFault(_ words: [String]) throws(ClusterError) -> FaultRequest
+    {
+        let parsed: CommandRequest
+        do throws(UsageError) {
+            parsed = try ArgumentParser(commands: self.all).parse(["fault"] + words)
+        } catch {
+            throw ClusterError(error.message, hint: error.hint)
+        }
+        guard case .run(let command) = parsed else {
+            throw ClusterError("the words name no fault", hint: "atoll fault --help lists them.")
+        }
+        var request = try FaultCommand.request(command)
+        request.usesFormerName = command.alias == "fault pause"
+        return request
+    }
 
     private static let clusterAndJSON = CommonOptions.clusterAndJSON
     private static let reshaped = """
@@ -35,6 +53,7 @@ public enum CommandCatalog {
         --record FOLDER: record client and replica operations for "atoll history check"
         (--history FILE): deprecated; use --record FOLDER
         --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
+        --api-listen ADDRESS: also serve the HTTP API on this address; callers need a token
         --replication DELAY: extra replication lag: aws, none, 400ms, or 400ms+300ms with jitter
         --global-endpoint VALUE: one URL and DNS name for all regions: a policy or a {mapping}
         --time FACTOR: speed up timeouts of hours and days, such as x1000

@@ -12,8 +12,22 @@ public struct ControlRequest: Sendable {
     /// Decoded names and values, in their order.
     public var query: [(name: String, value: String)]
     public var body: [UInt8]
+    /// Whether the request came from off loopback, with a valid token.
+    public var isRemote: Bool
     /// Whether somebody still waits for the answer.
     public var isWanted: @MainLoop () -> Bool
+
+    public init(
+        _ method: HTTPMethod,
+        _ path: String,
+        query: [(name: String, value: String)] = [],
+        body: [UInt8] = [],
+        isRemote: Bool = false,
+        isWanted: @escaping @MainLoop () -> Bool = { true }
+    ) {
+        (self.method, self.path, self.query, self.body) = (method, path, query, body)
+        (self.isRemote, self.isWanted) = (isRemote, isWanted)
+    }
 
     public var json: JSONValue { (try? JSONValue(parsing: self.body)) ?? .null }
     public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
@@ -23,6 +37,8 @@ public struct ControlRequest: Sendable {
 public struct ControlAnswer: Equatable, Sendable {
     public var status: Int
     public var body: JSONValue
+    /// Further header lines, each after its CR LF.
+    var fields = ""
 
     public init(_ status: Int, _ body: JSONValue) {
         self.status = status
@@ -47,40 +63,59 @@ public enum ServerAnswer {
     case events((EventStream) -> Void)
 }
 
-/// A small HTTP server on loopback for the control API and the page; requests of a connection are
-/// answered in order, one at a time.
+/// A small HTTP server for the control API and the dashboard, on loopback unless told otherwise.
+///
+/// It responds to the requests of a connection in order, one at a time.
 @MainLoop public final class HTTPServer {
     public typealias Handler = @MainLoop (ControlRequest) async -> ServerAnswer
 
     public let pageGuard = PageGuard()
     private let handler: Handler
-    private var listener: TCPListener?
+    private let remote: RemoteAccess?
+    private var listeners: [TCPListener] = []
     private var writer: ResponseWriter
     private var connections: [ObjectIdentifier: TCPConnection] = [:]
+    private var remoteCount = 0
     private static let connectionsMax = 256
+    /// Lower, so that callers without a token cannot lock out local commands.
+    private static let remoteConnectionsMax = 64
 
     public private(set) var port: UInt16 = 0
 
-    public init(_ loop: EventLoop, port: UInt16, _ handler: @escaping Handler) throws(LoopError) {
-        self.handler = handler
+    public init(
+        _ loop: EventLoop,
+        port: UInt16,
+        remote: RemoteAccess? = nil,
+        _ handler: @escaping Handler
+    ) throws(LoopError) {
+        (self.handler, self.remote, self.port) = (handler, remote, port)
         self.writer = ResponseWriter(seed: loop.now)
-        let listener = try loop.listen(port: port) { self.accept($0) }
-        self.listener = listener
-        self.port = listener.port
+        let outer = remote.map { [$0.address] } ?? []
+        do throws(LoopError) {
+            for address in outer == [.every] ? outer : [.loopback] + outer {
+                let listener = try loop.listen(port: self.port, at: address) { self.accept($0) }
+                self.listeners.append(listener)
+                self.port = listener.port
+            }
+        } catch {
+            self.close()
+            throw error
+        }
     }
 
     /// Closes the port; answers that are under way are still sent.
     public func close() {
-        self.listener?.close()
-        self.listener = nil
+        for listener in self.listeners { listener.close() }
+        self.listeners = []
         for connection in self.connections.values { connection.close() }
     }
 
     private func accept(_ tcp: TCPConnection) {
-        guard self.connections.count < Self.connectionsMax else {
-            tcp.abort()
-            return
-        }
+        let isRemote = self.remote != nil && !tcp.isFromHere
+        guard self.connections.count < Self.connectionsMax,
+            !isRemote || self.remoteCount < Self.remoteConnectionsMax
+        else { return tcp.abort() }
+        if isRemote { self.remoteCount += 1 }
         self.connections[ObjectIdentifier(tcp)] = tcp
         var limits = HTTPLimits()
         limits.bodyBytesMax = 4 << 20
@@ -95,12 +130,16 @@ public enum ServerAnswer {
                         }
                         return tcp.awaitRequest()
                     }
-                    if let refusal = self.refusal(request, parser.bytes, on: tcp) {
+                    let refusal =
+                        isRemote
+                        ? self.remote?.refusal(request, parser.bytes)
+                        : self.refusal(request, parser.bytes, on: tcp)
+                    if let refusal {
                         self.answer(.control(refusal), to: request, on: tcp)
                         continue
                     }
                     isBusy = true
-                    let question = Self.request(request, parser.bytes) { tcp.isOpen }
+                    let question = Self.request(request, parser.bytes, isRemote) { tcp.isOpen }
                     MainLoop.start {
                         let answer = await self.handler(question)
                         isBusy = false
@@ -122,7 +161,10 @@ public enum ServerAnswer {
             // An interrupted command must cancel its request, so doubt counts as a full close.
             if tcp.keepHalfOpen() == .unknown { tcp.abort() }
         }
-        tcp.onClose = { _ in self.connections[ObjectIdentifier(tcp)] = nil }
+        tcp.onClose = { _ in
+            self.connections[ObjectIdentifier(tcp)] = nil
+            if isRemote { self.remoteCount -= 1 }
+        }
     }
 
     /// Orders start programs and delete files, which other users of the machine must not have done.
@@ -146,7 +188,7 @@ public enum ServerAnswer {
         var fields = ""
         switch answer {
         case .control(let answer):
-            head.status = answer.status
+            (head.status, fields) = (answer.status, answer.fields)
             body = answer.body.serialized()
         case .file(let bytes, let type, let more):
             head.contentType = type
@@ -169,14 +211,16 @@ public enum ServerAnswer {
     private static func request(
         _ request: HTTPRequest,
         _ bytes: [UInt8],
+        _ isRemote: Bool,
         while isWanted: @escaping @MainLoop () -> Bool
     ) -> ControlRequest {
         let query = PercentCoding.parameters(in: bytes[request.query])
         return ControlRequest(
-            method: request.method,
-            path: PercentCoding.decoded(bytes[request.path]),
+            request.method,
+            PercentCoding.decoded(bytes[request.path]),
             query: query,
             body: Array(bytes[request.body]),
+            isRemote: isRemote,
             isWanted: isWanted
         )
     }

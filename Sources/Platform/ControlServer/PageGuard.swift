@@ -9,6 +9,12 @@ public struct PageGuard: Sendable {
     /// What the page sends with whatever changes something.
     public let token: String
 
+    /// Only a program sends this header; a form in a browser cannot.
+    static let missingControlHeader = ControlAnswer.error(
+        403,
+        "a request that changes state needs the header x-atoll-control: 1"
+    )
+
     public init(token: String) { self.token = token }
 
     /// A token that nobody can guess.
@@ -37,10 +43,7 @@ public struct PageGuard: Sendable {
             return .error(403, "cross-site requests are not allowed")
         }
         guard request.method != .get, request.method != .head else { return nil }
-        guard request.isControl else {
-            // Only a program sends this header; a form in a browser cannot.
-            return .error(403, "a request that changes state needs the header x-atoll-control: 1")
-        }
+        guard request.isControl else { return Self.missingControlHeader }
         let token = String(decoding: bytes[request.token], as: UTF8.self)
         guard !isFromBrowser || token == self.token else {
             return .error(403, "the cluster has restarted", hint: "Reload the dashboard.")

@@ -3,14 +3,11 @@ public import ControlAPI
 public import HTTP
 import JSON
 
-/// The route table of a control API, which dispatches each request to its handler.
+/// The route table of a control API, which dispatches requests and describes itself.
 @MainLoop public struct Router {
-    private struct Entry {
-        var matches: (HTTPMethod, String) -> Bool
-        var answer: @MainLoop (ControlRequest) async -> ControlAnswer
-    }
+    private typealias Handler = @MainLoop (ControlRequest, Router) async -> ServerAnswer
 
-    private var entries: [Entry] = []
+    private var entries: [(route: RouteDescription, handler: Handler)] = []
 
     public init() {}
 
@@ -20,18 +17,29 @@ import JSON
         invalid: @escaping (APIError) -> APIError = { $0 },
         handler: @escaping @MainLoop (Request, ControlRequest) async throws(APIError) -> Response
     ) {
-        let entry = Entry(matches: route.matches) { http in
+        self.append(RouteDescription(route)) { http, _ in
             let request = Result { () throws(APIError) in
                 try route.decode(path: http.path, query: http.query, body: http.body)
             }
             do throws(APIError) {
                 let response = try await handler(request.mapError(invalid).get(), http)
-                return ControlAnswer(200, JSONValue(encoding: response))
+                return .control(ControlAnswer(200, JSONValue(encoding: response)))
             } catch {
-                return ControlAnswer(error.status, error.json)
+                return .control(ControlAnswer(error.status, error.json))
             }
         }
-        self.entries.append(entry)
+    }
+
+    /// Adds a route whose handler reads the request and builds a response of `mediaType` itself.
+    ///
+    /// A route without a summary is internal, and is left out of the index and the description.
+    public mutating func addRaw<Request, Response>(
+        _ route: Route<Request, Response>,
+        mediaType: String = "application/json",
+        handler: @escaping @MainLoop (ControlRequest) async -> ServerAnswer
+    ) {
+        self.append(RouteDescription(route, mediaType: mediaType)) { http, _ in await handler(http)
+        }
     }
 
     public mutating func addUntyped(
@@ -39,15 +47,84 @@ import JSON
         _ path: String,
         handler: @escaping @MainLoop (ControlRequest) async -> ControlAnswer
     ) {
-        let matches =
-            { $0 == method && (path.hasSuffix("/") ? $1.hasPrefix(path) : $1 == path) }
-            as (HTTPMethod, String) -> Bool
-        self.entries.append(Entry(matches: matches, answer: handler))
+        let path = path.hasSuffix("/") ? path + "{id}" : path
+        self.addRaw(Route<NoParameters, JSONValue>(method, path, path)) {
+            .control(await handler($0))
+        }
     }
 
+    /// Adds `GET /v1` and `GET /v1/openapi.json`, which also cover routes that are added later.
+    public mutating func addDescription() {
+        let index = Route<NoParameters, [String: [String]]>(.get, "/v1", "Lists the routes.")
+        self.append(RouteDescription(index)) { .control(ControlAnswer(200, $1.index)) }
+        let description = Route<NoParameters, JSONValue>(
+            .get,
+            "/v1/openapi.json",
+            "Describes this API in OpenAPI 3.1."
+        )
+        self.append(RouteDescription(description)) { _, router in
+            .control(ControlAnswer(200, OpenAPI.document(router.publicRoutes)))
+        }
+    }
+
+    /// Lets remote callers use a route that was added; without this they can only use GET.
+    public mutating func allowRemote<Request, Response>(_ route: Route<Request, Response>) {
+        guard
+            let index = self.entries.firstIndex(where: {
+                ($0.route.method, $0.route.path) == (route.method, route.path)
+            })
+        else { preconditionFailure("\(route.path) has not been added") }
+        self.entries[index].route.allowsRemote = true
+    }
+
+    public func respond(to request: ControlRequest) async -> ServerAnswer {
+        let candidates = self.entries.filter { $0.route.matches(request.path) }
+        guard let entry = candidates.first(where: { $0.route.method == request.method }) else {
+            return .control(Self.mismatch(request.path, candidates.map(\.route.method.name)))
+        }
+        guard entry.route.allowsRemote || !request.isRemote else {
+            let message = "\(request.method.name) \(request.path) is served only on loopback"
+            return .control(.error(403, message, hint: "Send it from the cluster's machine."))
+        }
+        return await entry.handler(request, self)
+    }
+
+    // BRIDGE
     public func answer(_ request: ControlRequest) async -> ControlAnswer {
-        guard let entry = self.entries.first(where: { $0.matches(request.method, request.path) })
-        else { return .error(404, "no route \(request.path)", hint: "GET /v1 lists the routes.") }
-        return await entry.answer(request)
+        guard case .control(let answer) = await self.respond(to: request) else {
+            preconditionFailure("\(request.path) is a raw route")
+        }
+        return answer
+    }
+
+    private mutating func append(_ route: RouteDescription, handler: @escaping Handler) {
+        self.entries.append((route, handler))
+    }
+
+    private static func mismatch(_ path: String, _ methods: [String]) -> ControlAnswer {
+        guard !methods.isEmpty else {
+            return .error(404, "no route \(path)", hint: "GET /v1 lists the routes.")
+        }
+        var answer = ControlAnswer.error(
+            405,
+            "\(path) does not support this method",
+            hint: "Use \(methods.joined(separator: " or "))."
+        )
+        answer.fields = "\r\nAllow: " + methods.joined(separator: ", ")
+        return answer
+    }
+
+    private var publicRoutes: [RouteDescription] {
+        self.entries.map(\.route).filter { !$0.summary.isEmpty }
+    }
+
+    private var index: JSONValue {
+        let routes = self.publicRoutes
+        return .object(
+            [HTTPMethod.get, .post, .put, .delete].map { method in
+                let targets = routes.filter { $0.method == method }.map(\.exampleTarget)
+                return .init(method.name, .array(targets.map(JSONValue.string)))
+            }
+        )
     }
 }

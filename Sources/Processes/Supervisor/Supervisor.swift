@@ -2,6 +2,7 @@ import AWSServiceHosts
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import ControlServer
 import Dashboard
 import EventLoop
@@ -23,9 +24,12 @@ import Timeline
     /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
     private(set) lazy var services = ServiceDesk.make(self.faults)
     private(set) var server: HTTPServer?
+    let parseFault: UpCommand.FaultParser
+    private let remote: RemoteAPI?
 
-    init(_ cluster: ClusterContext) {
-        self.cluster = cluster
+    init(_ cluster: ClusterContext, remote: RemoteAPI?, parseFault: @escaping UpCommand.FaultParser)
+    {
+        (self.cluster, self.remote, self.parseFault) = (cluster, remote, parseFault)
         self.processes = Processes(cluster)
         self.telemetry = Telemetry(self.processes)
         self.faults = FaultController(self.telemetry)
@@ -99,7 +103,9 @@ import Timeline
         }
         startup.settle()
         await processes.routes.begin()
-        if arrival?.isReset != true { await Announcement(faults: self.faults).announce() }
+        if arrival?.isReset != true {
+            await Announcement(faults: self.faults, remote: self.remote).announce()
+        }
         await self.changes.resume()
         cluster.run.phase = .ready
         // `atoll up --detach` waits for this write.
@@ -123,8 +129,16 @@ import Timeline
         loop.acceptsOwnUserOnly = self.cluster.store.locks.isClosedInside && SocketOwner.isTold
         let router = self.makeRouter()
         do throws(LoopError) {
-            self.server = try HTTPServer(loop, port: port) { await self.answer($0, router) }
+            self.server = try HTTPServer(loop, port: port, remote: self.remote?.access) {
+                await self.answer($0, router)
+            }
         } catch {
+            if let address = self.remote?.address, error.code == -EADDRNOTAVAIL {
+                throw ClusterError(
+                    "--api-listen \(address.text) is not an address of this machine",
+                    hint: "\"ip -brief address\" lists them; 0.0.0.0 stands for all."
+                )
+            }
             throw ClusterError(error.description, hint: startup.portHint([port]))
         }
         self.cluster.run.holdsControlPort = true

@@ -1,6 +1,7 @@
 public import ClusterFiles
 import ClusterProcesses
 public import CommandKit
+public import ControlAPI
 import EventLoop
 import Glibc
 import Primitives
@@ -9,12 +10,15 @@ import Tracing
 
 /// `atoll up`: in the foreground, or in a process of its own that outlives this one.
 public struct UpCommand {
+    /// Converts the words after `atoll fault` to a request.
+    public typealias FaultParser = @Sendable ([String]) throws(ClusterError) -> FaultRequest
+
     let command: ParsedCommand
     let console: Console
+    let parseFault: FaultParser
 
-    public init(command: ParsedCommand, console: Console) {
-        self.command = command
-        self.console = console
+    public init(command: ParsedCommand, console: Console, parseFault: @escaping FaultParser) {
+        (self.command, self.console, self.parseFault) = (command, console, parseFault)
     }
 
     public func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
@@ -42,6 +46,7 @@ public struct UpCommand {
         // Before --fresh deletes anything.
         let recording = Recording(for: self.command)
         try recording?.checkIsFree()
+        let remote = try RemoteAPI(self.command, topology, in: directory)
         if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
         let admission = try Admission(
             topology,
@@ -80,7 +85,7 @@ public struct UpCommand {
             offset: offset
         )
         if self.command.has("--detach") { return try Detachment.run(options, self.console) }
-        return try self.supervise(topology, ports, options)
+        return try self.supervise(topology, ports, options, remote)
     }
 
     private var localWords: [String] {
@@ -164,12 +169,14 @@ public struct UpCommand {
     private func supervise(
         _ topology: Topology,
         _ ports: ClusterPorts,
-        _ options: SupervisorOptions
+        _ options: SupervisorOptions,
+        _ remote: RemoteAPI?
     ) throws(ClusterError) -> Int32 {
-        let style = self.console.style
+        let (style, parseFault) = (self.console.style, self.parseFault)
         defer { if self.command.has("--local") { TemporaryRoot.remove(ClusterDirectory.root) } }
         return try MainLoop.run { loop in
-            await Supervisor(ClusterContext(topology, ports, options, style: style, on: loop)).run()
+            let cluster = ClusterContext(topology, ports, options, style: style, on: loop)
+            return await Supervisor(cluster, remote: remote, parseFault: parseFault).run()
         }
     }
 

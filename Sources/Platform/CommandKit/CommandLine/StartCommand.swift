@@ -35,8 +35,11 @@ public struct StartCommand: Sendable {
 
     /// The options that say how the cluster runs, and that no file remembers; with their values.
     public var settings: [String] {
-        ["--replication", "--time", "--global-endpoint", "--listen", "--traces", "--trace-share"]
-            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
+        [
+            "--replication", "--time", "--global-endpoint", "--listen", "--api-listen", "--traces",
+            "--trace-share",
+        ]
+        .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
             + ["--attach", "--immediate"].filter(self.command.has)
     }
 

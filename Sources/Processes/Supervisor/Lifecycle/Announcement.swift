@@ -14,6 +14,7 @@ import Tracing
 /// Prints the endpoints and round trips once the cluster serves.
 @MainLoop struct Announcement {
     let faults: FaultController
+    let remote: RemoteAPI?
     private var telemetry: Telemetry { self.faults.telemetry }
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
@@ -35,6 +36,14 @@ import Tracing
         if !security.isOff { self.cluster.say("  security: \(security.text)") }
         if let authority = self.authority {
             self.cluster.say("  trust its certificate: --cacert \(authority)")
+        }
+        if let remote = self.remote {
+            self.cluster.say(
+                self.cluster.style.yellow(
+                    "  HTTP API on \(remote.address.text):\(self.cluster.ports.control): "
+                )
+                    + "not encrypted; callers need the token in \(remote.tokenSource)"
+            )
         }
         guard !self.cluster.options.address.isLoopback else { return }
         let isClear = security.tls != .required

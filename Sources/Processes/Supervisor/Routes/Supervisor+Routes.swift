@@ -1,6 +1,7 @@
 import AWSServiceHosts
 import ClusterFiles
 import ClusterProcesses
+import CommandKit
 import ControlAPI
 import ControlServer
 import HTTP
@@ -11,58 +12,112 @@ import Timeline
 /// Serves the control port: the dashboard, Prometheus, the hosted services and the control API.
 extension Supervisor {
     func answer(_ request: ControlRequest, _ router: Router) async -> ServerAnswer {
-        let token = self.server?.pageGuard.token ?? ""
-        if let page = self.timeline.page(request, token: token) { return page }
-        if request.method == .get, request.path == "/metrics" {
-            return .file(Array(await self.reporter.scrape().text.utf8), .text)
-        }
-        if request.method == .post, request.path == ServiceDesk.path {
-            return .service(await self.services.answer(request))
-        }
+        if !request.isRemote, let page = self.page(request) { return page }
         if request.method != .get, self.processes.hosts != nil,
             let error = AttachedLimits.refusal(of: request.path)
         {
             return .control(ControlAnswer(error.status, error.json))
         }
-        return .control(await router.answer(request))
+        return await router.respond(to: request)
     }
 
     var reporter: StatusReporter { StatusReporter(faults: self.faults, desk: self.changes) }
 
     func makeRouter() -> Router {
         var router = Router()
-        router.addUntyped(.get, "/v1") { _ in ControlAnswer(200, self.index) }
+        router.addDescription()
         self.addStatusRoutes(to: &router)
         self.addFaultRoutes(to: &router)
+        self.addFaultParser(to: &router)
         self.addReplicationRoutes(to: &router)
         self.addTableRoutes(to: &router)
         self.addClusterRoutes(to: &router)
         self.addServiceRoutes(to: &router)
         self.addDashboardRoutes(to: &router)
+        self.addRawRoutes(to: &router)
+        Self.allowRemoteChanges(in: &router)
         return router
     }
 
-    private var index: JSONValue {
-        [
-            "GET": [
-                "/v1/status", "/v1/lag", "/v1/lag/indexes", "/v1/conflicts?limit=N",
-                "/v1/conflicts/ID", "/v1/transactions", "/v1/streams?table=T", "/v1/triggers",
-                "/v1/alarms", "/v1/faults", "/v1/copies", "/v1/change?id=N",
-                "/v1/diff?table=T&waitMs=N&among=A,B", "/v1/film?last=SECONDS",
-                "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
-                "/v1/partitions?table=T&region=R", "/v1/dax/use?region=R",
-                "/v1/capacity?table=T&region=R&last=SECONDS", "/metrics",
-                "/v1/traffic?lastMs=N&idle=1", "/v1/backups?table=T&region=R", "/v1/dax",
-                "/v1/route",
-            ],
-            "POST": [
-                "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
-                "/v1/plan", "/v1/change", "/v1/shutdown", "/v1/alarms/route",
-                "/v1/partitions/split", "/v1/partitions/merge", "/v1/usage/collect",
-                "/v1/snapshot/save", "/v1/snapshot/load", "/v1/dax/flush", "/v1/route",
-            ],
-            "PUT": ["/v1/sample", "/v1/experiment"],
-            "DELETE": ["/v1/faults/ID", "/v1/faults"],
-        ]
+    /// Lists the changes that a remote test needs; none names a program, a file or an address.
+    private static func allowRemoteChanges(in router: inout Router) {
+        router.allowRemote(SupervisorAPI.injectFault)
+        router.allowRemote(Routes.parseFault)
+        router.allowRemote(SupervisorAPI.heal)
+        router.allowRemote(SupervisorAPI.healFault)
+        router.allowRemote(SupervisorAPI.healAll)
+        // BRIDGE
+        for path in [
+            "route", "streams/roll", "partitions/split", "partitions/merge", "dax/flush",
+            "usage/collect",
+        ] {
+            router.allowRemote(Route<NoParameters, JSONValue>(.post, "/v1/" + path, ""))
+        }
     }
+
+    private func page(_ request: ControlRequest) -> ServerAnswer? {
+        self.timeline.page(request, token: self.server?.pageGuard.token ?? "")
+    }
+
+    private func addFaultParser(to router: inout Router) {
+        let parse = self.parseFault
+        router.add(Routes.parseFault) { (request, _) async throws(APIError) in
+            do throws(ClusterError) {
+                return try parse(request.words)
+            } catch {
+                throw APIError(400, error.message, hint: error.hint)
+            }
+        }
+    }
+
+    /// Adds the routes whose responses are not messages.
+    private func addRawRoutes(to router: inout Router) {
+        router.addRaw(Routes.metrics, mediaType: "text/plain") { _ in
+            .file(Array(await self.reporter.scrape().text.utf8), .text)
+        }
+        router.addRaw(Route<NoParameters, JSONValue>(.post, ServiceDesk.path, "")) {
+            .service(await self.services.answer($0))
+        }
+        let page: @MainLoop (ControlRequest) async -> ServerAnswer = {
+            guard let page = self.page($0) else { preconditionFailure("no page at \($0.path)") }
+            return page
+        }
+        router.addRaw(Routes.film, handler: page)
+        router.addRaw(Routes.liveFilm, mediaType: "text/event-stream", handler: page)
+        router.addRaw(Routes.moment, mediaType: "text/html", handler: page)
+    }
+}
+
+/// The routes that no command calls with a typed client.
+private enum Routes {
+    struct FaultWords: Message { var words: [String] = [] }
+    struct FilmQuery: Message { var last: UInt64? }
+    struct LiveFilmQuery: Message { var last, every: UInt64? }
+    struct MomentQuery: Message { var last, at: UInt64? }
+
+    static let parseFault = Route<FaultWords, FaultRequest>(
+        .post,
+        "/v1/faults/parse",
+        "Converts the words after \"atoll fault\" to a fault request, without starting it."
+    )
+    static let metrics = Route<NoParameters, String>(
+        .get,
+        "/metrics",
+        "Returns the metrics in Prometheus's text format."
+    )
+    static let film = Route<FilmQuery, JSONValue>(
+        .get,
+        "/v1/film",
+        "Returns the dashboard's recording of the last seconds."
+    )
+    static let liveFilm = Route<LiveFilmQuery, String>(
+        .get,
+        "/v1/film/live",
+        "Streams the dashboard's recording as server-sent events, without end."
+    )
+    static let moment = Route<MomentQuery, String>(
+        .get,
+        "/v1/moment",
+        "Returns the dashboard's recording as a self-contained HTML page."
+    )
 }
