@@ -1,5 +1,6 @@
 public import ClusterFiles
 public import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import JSON
@@ -93,16 +94,17 @@ public struct SnapshotCommands {
         let scratch = try Scratch(in: Replacement(in: .init(cluster: cluster.name)).staging)
         let lock = try SnapshotLock(cluster, timeout: Self.patience)
         defer { lock.release() }
-        let answer = try self.ask(lock.cluster, "save", scratch)
-        let manifest = try Manifest(of: scratch.path, faults: answer.list("faults"))
+        let answer = try self.ask(lock.cluster, SupervisorAPI.saveSnapshot, scratch)
+        let faults = answer.faults.map { JSONValue(encoding: $0) }
+        let manifest = try Manifest(of: scratch.path, faults: faults)
         self.tell("packing", manifest)
         try file.pack(scratch.path, manifest)
         try self.store.keep(scratch.path, of: file, isOwn: true)
         var json = self.json(word, file, manifest)
-        json["stoodStillNs"] = answer["stoodStillNs"]
+        json["stoodStillNs"] = .integer(answer.stoodStillNs)
         json["tookNs"] = .integer(self.elapsed)
         guard !self.command.has("--json") else { return self.console.print(json) }
-        let still = Figures.duration(answer["stoodStillNs"]?.uint64 ?? 0)
+        let still = Figures.duration(answer.stoodStillNs)
         self.console.print(
             "saved \(cluster.name) in \(Figures.duration(self.elapsed)); nodes were paused for "
                 + "\(still)\n  \(file.path), \(Figures.bytes(UInt64(Files.size(file.path))))\n"
@@ -130,7 +132,7 @@ public struct SnapshotCommands {
             )
         }
         try self.checkDoors(of: directory, stayWith: stage.topology, word)
-        let answer = try self.ask(cluster, "load", stage.scratch)
+        let answer = try self.ask(cluster, SupervisorAPI.loadSnapshot, stage.scratch)
         let end = try MainLoop.poll(for: Self.patience, every: 4) { () -> ClusterState? in
             let state = ClusterState.read(from: directory) ?? cluster
             return state.isRunning && state.phase == .starting ? nil : state
@@ -147,13 +149,13 @@ public struct SnapshotCommands {
         var json = self.json(word, file, copy.manifest)
         json["tookNs"] = .integer(self.elapsed)
         json["withheld"] = .array(stage.withheld.map { .string($0) })
-        json["recording"] = answer["recording"]
+        json["recording"] = answer.recording.map { .string($0) } ?? .null
         // Those that are in force, which need not be all that it has.
-        var faults: [JSONValue] = []
+        var faults: [FaultStatus] = []
         if !copy.manifest.faults.isEmpty {
-            faults = try ControlClient(cluster: end).ask("GET", "/v1/faults").list("faults")
+            faults = try ControlClient(cluster: end).call(SupervisorAPI.faults).value.faults
         }
-        json["faults"] = .array(faults.compactMap { $0["title"] })
+        json["faults"] = .array(faults.map { .string($0.title) })
         if faults.count < copy.manifest.faults.count {
             self.console.error(
                 "some of the snapshot's faults could not be restored",
@@ -163,10 +165,8 @@ public struct SnapshotCommands {
         guard !self.command.has("--json") else { return self.console.print(json) }
         var text = "loaded \(word) in \(Figures.duration(self.elapsed)): \(cluster.name) is as it "
         text += "was at \(Self.time(copy.manifest))\n"
-        for fault in faults {
-            text += "  active fault: \(fault["id"]?.string ?? "") \(fault["title"]?.string ?? "")\n"
-        }
-        if let past = answer["recording"]?.string { text += "  previous recording: \(past)\n" }
+        for fault in faults { text += "  active fault: \(fault.id) \(fault.title)\n" }
+        if let past = answer.recording { text += "  previous recording: \(past)\n" }
         self.console.print(text)
     }
 
@@ -268,17 +268,16 @@ public struct SnapshotCommands {
 
     // MARK: What they share
 
-    private func ask(
+    private func ask<Response>(
         _ cluster: ClusterState,
-        _ action: String,
+        _ route: Route<SnapshotRequest, Response>,
         _ scratch: Scratch
-    ) throws(ClusterError) -> JSONValue {
-        try ControlClient(cluster: cluster).ask(
-            "POST",
-            "/v1/snapshot/" + action,
-            ["folder": .integer(scratch.number)],
+    ) throws(ClusterError) -> Response {
+        try ControlClient(cluster: cluster).call(
+            route,
+            SnapshotRequest { $0.folder = Int64(scratch.number) },
             timeoutMilliseconds: Int(Self.patience / 1_000_000)
-        )
+        ).value
     }
 
     private func stage(

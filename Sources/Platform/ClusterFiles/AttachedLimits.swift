@@ -39,12 +39,12 @@ public enum AttachedLimits {
     public static func refusal(of path: String) -> APIError? {
         let way: String
         switch path {
-        case "/v1/plan", "/v1/change":
+        case SupervisorAPI.planChange.path, SupervisorAPI.startChange.path:
             way =
                 "Copy the new topology to all agents and restart them one by one; the list of "
                 + "nodes must stay the same."
-        case "/v1/upgrade": way = "Restart the agents one by one with the new binary."
-        case "/v1/snapshot/save", "/v1/snapshot/load":
+        case SupervisorAPI.upgrade.path: way = "Restart the agents one by one with the new binary."
+        case SupervisorAPI.saveSnapshot.path, SupervisorAPI.loadSnapshot.path:
             way =
                 "Stop all agents and copy their data directories; to erase all data, attach "
                 + "with --fresh."

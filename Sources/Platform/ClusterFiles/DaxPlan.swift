@@ -1,3 +1,4 @@
+public import ControlAPI
 public import JSON
 import Primitives
 public import Topology
@@ -71,16 +72,23 @@ public struct DaxPlan: Equatable, Sendable {
             + self.nodes.map { ($0.port, "node \($0.name)") }
     }
 
+    /// The cluster before any of its nodes has started.
+    public var status: DaxClusterStatus {
+        DaxClusterStatus {
+            ($0.name, $0.region, $0.origin) = (self.name, self.region, self.origin.rawValue)
+            ($0.port, $0.bytesMax) = (self.port, self.settings.bytesMax)
+            ($0.url, $0.endpoint) = ("dax://127.0.0.1:\(self.port)", "http://127.0.0.1:\(self.port)")
+            $0.itemLifetimeNs = self.settings.itemLifetime
+            $0.pageLifetimeNs = self.settings.pageLifetime
+            $0.nodes = self.nodes.map(\.status)
+        }
+    }
+
+    /// For `atoll topology show`: the status without the members that describe processes.
     public var json: JSONValue {
-        [
-            "name": .string(self.name), "region": .string(self.region),
-            "origin": .string(self.origin.rawValue), "port": .integer(self.port),
-            "url": .string("dax://127.0.0.1:\(self.port)"),
-            "endpoint": .string("http://127.0.0.1:\(self.port)"),
-            "itemLifetimeNs": .integer(self.settings.itemLifetime),
-            "pageLifetimeNs": .integer(self.settings.pageLifetime),
-            "bytesMax": .integer(self.settings.bytesMax), "nodes": .array(self.nodes.map(\.json)),
-        ]
+        var json = JSONValue(encoding: self.status)
+        (json["primary"], json["nodes"]) = (nil, .array(self.nodes.map(\.json)))
+        return json
     }
 
     /// What `atoll dax-node` reads.
@@ -98,7 +106,11 @@ public struct DaxPlan: Equatable, Sendable {
 }
 
 extension DaxPlan.Node {
-    public var json: JSONValue {
+    public var status: DaxClusterStatus.Node {
+        .init { ($0.place, $0.name, $0.zone, $0.port) = (self.place, self.name, self.zone, self.port) }
+    }
+
+    var json: JSONValue {
         [
             "place": .integer(self.place), "name": .string(self.name), "zone": .string(self.zone),
             "port": .integer(self.port),

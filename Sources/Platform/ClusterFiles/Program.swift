@@ -1,4 +1,5 @@
 public import CommandKit
+public import ControlAPI
 public import EventLoop
 import Glibc
 public import JSON
@@ -24,15 +25,25 @@ public struct Program: Equatable, Sendable {
         self.formats = formats
     }
 
+    /// Validates what another process reports of its binary.
+    public init?(build: String, _ formats: NodeAPI.Program.Formats) {
+        let (oldest, written, newest) = (formats.oldest, formats.written, formats.newest)
+        guard Self.isBuild(build), oldest <= written, written <= newest else { return nil }
+        self.init(build: build, formats: Formats(oldest: oldest, written: written, newest: newest))
+    }
+
+    /// The binary of a node, with the format of its data in place of the one that it writes.
+    public init?(of node: NodeAPI.Status?) {
+        guard let program = node?.program else { return nil }
+        self.init(build: program.build, program.formats)
+    }
+
+    /// Reads the output of `atoll version --json`.
     public init?(_ json: JSONValue?) {
-        let numbers = ["oldest", "written", "newest"].compactMap { name in
-            json?["formats"]?[name]?.int.flatMap { UInt16(exactly: $0) }
-        }
-        guard let build = json?["build"]?.string, Self.isBuild(build), numbers.count == 3,
-            numbers == numbers.sorted()
+        guard let build = json?["build"]?.string,
+            let formats = try? json?["formats"]?.decoded(as: NodeAPI.Program.Formats.self)
         else { return nil }
-        self.build = build
-        self.formats = Formats(oldest: numbers[0], written: numbers[1], newest: numbers[2])
+        self.init(build: build, formats)
         self.features = json?.texts("features") ?? []
     }
 
@@ -41,14 +52,13 @@ public struct Program: Equatable, Sendable {
         text.utf8.count == self.buildDigits && text.utf8.allSatisfy { isxdigit(Int32($0)) != 0 }
     }
 
+    var reportedFormats: NodeAPI.Program.Formats {
+        let own = self.formats
+        return .init { ($0.oldest, $0.written, $0.newest) = (own.oldest, own.written, own.newest) }
+    }
+
     public var json: JSONValue {
-        [
-            "build": .string(self.build),
-            "formats": [
-                "oldest": .integer(self.formats.oldest), "written": .integer(self.formats.written),
-                "newest": .integer(self.formats.newest),
-            ],
-        ]
+        ["build": .string(self.build), "formats": JSONValue(encoding: self.reportedFormats)]
     }
 
     /// `build 0ac93b295305 (reads format 10, writes 10)`.

@@ -1,5 +1,5 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// Which binary each node is started with, whoever starts it, for as long as the supervisor runs.
 ///
@@ -72,28 +72,25 @@ public struct ProgramChoice {
     }
 
     /// Who runs what: as nodes report it, and of those that do not, what they are started with.
-    public func json(_ nodes: [(name: String, report: JSONValue?)]) -> JSONValue {
-        var lines: [(program: Program, nodes: [JSONValue])] = [(.own, [])]
+    public func status(_ nodes: [(name: String, report: NodeAPI.Status?)]) -> [ProgramStatus] {
+        var lines: [(program: Program, nodes: [String])] = [(.own, [])]
         for (name, report) in nodes {
             let chosen = self.program(of: name)
-            let told = Program(report?["program"]) ?? chosen
+            let told = Program(of: report) ?? chosen
             // A node tells the format that it holds in place of the one that its binary writes.
             let program = told.build == chosen.build ? chosen : told
             if let place = lines.firstIndex(where: { $0.program.build == program.build }) {
-                lines[place].nodes.append(.string(name))
+                lines[place].nodes.append(name)
             } else {
-                lines.append((program, [.string(name)]))
+                lines.append((program, [name]))
             }
         }
-        return .array(
-            lines.map { program, nodes in
-                var json = program.json
-                json["nodes"] = .array(nodes)
-                json["supervisor"] = .bool(program.build == Program.own.build)
-                let isKept = self.shelf.has(program.build)
-                json["file"] = isKept ? .string(self.shelf.file(of: program.build)) : .null
-                return json
+        return lines.map { program, nodes in
+            ProgramStatus {
+                ($0.build, $0.formats, $0.nodes) = (program.build, program.reportedFormats, nodes)
+                $0.supervisor = program.build == Program.own.build
+                $0.file = self.shelf.has(program.build) ? self.shelf.file(of: program.build) : nil
             }
-        )
+        }
     }
 }

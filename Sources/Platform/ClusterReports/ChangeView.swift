@@ -1,124 +1,84 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
-/// Plans and changes for people.
-public struct ChangeView {
-    public let json: JSONValue
-    public let style: TextStyle
-
-    public init(json: JSONValue, style: TextStyle) {
-        self.json = json
-        self.style = style
-    }
-
-    // MARK: Of a plan
-
+/// Renders a plan for a membership change.
+extension ChangePlan {
     /// What differs, and what would move.
-    public var plan: String {
-        let differences = self.json.list("differences")
-        guard !differences.isEmpty else { return "" }
+    public func text(_ style: TextStyle) -> String {
+        guard !self.differences.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["what", "current", "desired", ""])
-        for row in differences {
-            table.row(
-                ["what", "now", "wished"].map { .plain(row[$0]?.string ?? "") }
-                    + [.dim(row["steps"]?.string ?? "")]
-            )
+        for row in self.differences {
+            table.row([.plain(row.what), .plain(row.now), .plain(row.wished), .dim(row.steps)])
         }
-        let moves = self.json.list("moves").filter { $0["replicas"] != 0 }.map { moves in
-            "  \(moves["region"]?.string ?? "?"): \(Self.share(moves["byRing"], moves)) will "
-                + "move; \(Self.ideal(moves))\n"
+        let moves = self.moves.filter { $0.replicas != 0 }.map {
+            "  \($0.region): \($0.share($0.byRing)) will move; \($0.idealText)\n"
         }
-        return table.rendered(self.style) + moves.joined()
+        return table.rendered(style) + moves.joined()
     }
 
-    /// Every reason against a plan, each with its way out.
-    public var refusals: String {
-        self.json.list("refusals").map { refusal in
-            self.style.red("rejected: ") + (refusal["reason"]?.string ?? "") + "\n  "
-                + (refusal["wayOut"]?.string ?? "") + "\n"
-        }.joined()
+    public func refusalText(_ style: TextStyle) -> String {
+        self.refusals.map { style.red("rejected: ") + "\($0.reason)\n  \($0.wayOut)\n" }.joined()
     }
+}
 
+extension ChangeStatus.Moves {
     /// `12 of 48 replicas (25 %)`.
-    private static func share(_ count: JSONValue?, _ moves: JSONValue) -> String {
-        let (count, all) = (count?.int ?? 0, moves["replicas"]?.int ?? 0)
+    fileprivate func share(_ count: Int) -> String {
+        let all = self.replicas
         let percent = all == 0 ? "" : " (\((100 * count + all / 2) / all) %)"
         return "\(count) of \(Figures.count(all, "replica"))" + percent
     }
 
-    private static func ideal(_ moves: JSONValue) -> String {
-        "an even distribution would move \(moves["ideal"]?.int ?? 0)"
+    fileprivate var idealText: String { "an even distribution would move \(self.ideal)" }
+}
+
+/// Renders a membership change.
+extension ChangeStatus {
+    public var progressText: String {
+        guard self.state != "proving" else { return "verifying the result" }
+        return self.progress.isEmpty ? "beginning" : self.progress.joined(separator: "; ")
     }
 
-    // MARK: Of a change
-
-    /// How far one is that is under way.
-    public var progress: String {
-        guard self.json["state"] != "proving" else { return "verifying the result" }
-        let parts = self.json.texts("progress")
-        return parts.isEmpty ? "beginning" : parts.joined(separator: "; ")
+    /// The lines of `atoll status`; empty once the change has ended.
+    public func notice(_ style: TextStyle) -> String {
+        guard self.isInProgress else { return "" }
+        return style.yellow("in progress: ") + "\(self.title); \(self.progressText)\n"
+            + self.waitsFor.map { "  waiting for \($0)\n" }.joined()
     }
 
-    /// The lines of `atoll status`; none when no change is under way.
-    public var status: String {
-        guard ["underWay", "proving"].contains(self.json["state"]?.string) else { return "" }
-        return self.style.yellow("in progress: ") + (self.json["title"]?.string ?? "")
-            + "; \(self.progress)\n"
-            + self.json.texts("waitsFor").map { "  waiting for \($0)\n" }.joined()
-    }
-
-    /// How one has ended, in a few words.
-    public var outcome: String {
-        let time = Figures.duration((self.json["elapsedMs"]?.uint64 ?? 0) * 1_000_000)
-        switch self.json["state"]?.string {
-        case "done": return self.style.green("done") + " in \(time)"
-        case "unproved": return self.style.yellow("done in \(time), but not fully verified")
-        default: return self.style.red("aborted") + " after \(time)"
+    /// How the change ended, in a few words.
+    public func outcome(_ style: TextStyle) -> String {
+        let time = Figures.duration(self.elapsedMs * 1_000_000)
+        switch self.state {
+        case "done": return style.green("done") + " in \(time)"
+        case "unproved": return style.yellow("done in \(time), but not fully verified")
+        default: return style.red("aborted") + " after \(time)"
         }
     }
 
-    /// All about one that has ended.
-    public var result: String {
-        var text = self.json.texts("failures").map { "  " + self.style.red($0) + "\n" }.joined()
-        for moves in self.json.list("moves") where moves["replicas"] != 0 {
-            text += "  " + self.text(ofMoves: moves) + "\n"
+    /// The full report of a change that has ended.
+    public func result(_ style: TextStyle) -> String {
+        var text = self.failures.map { "  " + style.red($0) + "\n" }.joined()
+        for moves in self.moves where moves.replicas != 0 { text += "  \(self.text(of: moves))\n" }
+        var table = ReportTable(indent: 2, headings: ["node", "replicas before", "now", "leads", ""])
+        for node in self.nodes {
+            table.row([
+                .plain(node.name), .count(node.before), .count(node.replicas), .count(node.leads),
+                .dim(node.standing == "gone" ? "removed" : node.before == nil ? "added" : ""),
+            ])
         }
-        let nodes = self.json.list("nodes")
-        if !nodes.isEmpty {
-            var table = ReportTable(
-                indent: 2,
-                headings: ["node", "replicas before", "now", "leads", ""]
-            )
-            for node in nodes {
-                let isGone = node["standing"] == "gone"
-                table.row(
-                    [.plain(node["name"]?.string ?? "")]
-                        + ["before", "replicas", "leads"].map {
-                            .number(node[$0]?.numberText ?? "–")
-                        }
-                        + [.dim(isGone ? "removed" : node["before"] == .null ? "added" : "")]
-                )
-            }
-            text += "\n" + table.rendered(self.style) + "\n"
+        if !self.nodes.isEmpty { text += "\n" + table.rendered(style) + "\n" }
+        for proof in self.proof {
+            text += "  \(proof.ok ? style.green("✓") : style.red("✗")) \(proof.what): \(proof.after)"
+            text += proof.ok ? "\n" : "; expected: \(proof.expected)\n"
         }
-        for proof in self.json.list("proof") {
-            let isGood = proof["ok"]?.bool == true
-            text += "  " + (isGood ? self.style.green("✓") : self.style.red("✗"))
-            text += " \(proof["what"]?.string ?? ""): \(proof["after"]?.string ?? "")"
-            text += isGood ? "\n" : "; expected: \(proof["expected"]?.string ?? "")\n"
-        }
-        return text + (self.json["title"]?.string ?? "") + ": " + self.outcome + "\n"
+        return text + "\(self.title): \(self.outcome(style))\n"
     }
 
-    private func text(ofMoves moves: JSONValue) -> String {
-        let bytes = Figures.bytes(moves["bytes"]?.uint64 ?? 0)
-        let undone = moves["undone"]?.int ?? 0
-        let region = moves["region"]?.string ?? "?"
-        let text = "\(region): \(Self.share(moves["moved"], moves)) moved, \(bytes)"
-        guard self.json["resumed"]?.bool != true else {
-            return text + ", since the cluster started"
-        }
-        return text + "; planned: \(moves["byRing"]?.int ?? 0), \(Self.ideal(moves))"
-            + (undone == 0 ? "" : "; \(Figures.count(undone, "move")) rolled back")
+    private func text(of moves: Moves) -> String {
+        let text = "\(moves.region): \(moves.share(moves.moved)) moved, \(Figures.bytes(moves.bytes))"
+        guard !self.resumed else { return text + ", since the cluster started" }
+        return text + "; planned: \(moves.byRing), \(moves.idealText)"
+            + (moves.undone == 0 ? "" : "; \(Figures.count(moves.undone, "move")) rolled back")
     }
 }

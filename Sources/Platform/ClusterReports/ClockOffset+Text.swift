@@ -1,12 +1,11 @@
 import CommandKit
 public import ControlAPI
-public import JSON
 
 extension ClockOffset {
-    public init?(in json: JSONValue) {
-        guard let offset = json["clockOffsetNs"]?.int, let error = json["clockErrorNs"]?.uint64
-        else { return nil }
-        self.init(Int64(offset), error: error)
+    /// Reads the members `clockOffsetNs` and `clockErrorNs` of a response.
+    public init?(_ offset: Int64?, _ error: UInt64?) {
+        guard let offset, let error else { return nil }
+        self.init(offset, error: error)
     }
 
     /// `+3000.2 ms ± 0.2 ms`; what rounding loses is within the error.

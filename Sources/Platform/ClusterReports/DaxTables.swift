@@ -1,12 +1,12 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// DAX clusters for people, from what `GET /v1/dax` tells of them.
 public struct DaxTables {
-    public let clusters: [JSONValue]
+    public let clusters: [DaxClusterStatus]
     public let style: TextStyle
 
-    public init(clusters: [JSONValue], style: TextStyle) {
+    public init(clusters: [DaxClusterStatus], style: TextStyle) {
         self.clusters = clusters
         self.style = style
     }
@@ -19,9 +19,9 @@ public struct DaxTables {
         )
         for cluster in self.clusters {
             table.row([
-                .plain(Self.title(cluster)), .plain(cluster["url"]?.string ?? ""),
-                .plain(cluster["endpoint"]?.string ?? ""),
-                .number("\(cluster.list("nodes").count)"),
+                .plain(Self.title(cluster)), .plain(cluster.url),
+                .plain(cluster.endpoint),
+                .number("\(cluster.nodes.count)"),
             ])
         }
         return self.clusters.isEmpty ? "" : table.rendered(self.style)
@@ -34,30 +34,27 @@ public struct DaxTables {
             conceding: [.drop("up"), .drop("port"), .drop("pid")]
         )
         for cluster in self.clusters {
-            for (index, node) in cluster.list("nodes").enumerated() {
-                let status = node["status"] ?? .null
+            for (index, node) in cluster.nodes.enumerated() {
                 table.row([
                     .plain(index == 0 ? Self.title(cluster) : ""),
-                    .plain(node["name"]?.string ?? ""), Self.state(node),
-                    .plain(status["role"]?.string ?? "–"),
-                    .number(node["pid"]?.numberText ?? "–"),
-                    .number(node["port"]?.numberText ?? ""),
-                    .number(status["items"]?.numberText ?? "–"),
-                    .number(status["uptimeNs"]?.uint64.map { Figures.duration($0) } ?? "–"),
+                    .plain(node.name), Self.state(node),
+                    .plain(node.status?.role ?? "–"), .count(node.pid), .count(node.port),
+.count(node.status?.items),
+.number(node.status.map { Figures.duration($0.uptimeNs) } ?? "–"),
                 ])
             }
         }
         return self.clusters.isEmpty ? "" : table.rendered(self.style) + "\n"
     }
 
-    private static func title(_ cluster: JSONValue) -> String {
-        "\(cluster["name"]?.string ?? "?") in \(cluster["region"]?.string ?? "?")"
+    private static func title(_ cluster: DaxClusterStatus) -> String {
+        "\(cluster.name) in \(cluster.region)"
     }
 
-    private static func state(_ node: JSONValue) -> TableCell {
-        switch node["state"]?.string ?? "?" {
+    private static func state(_ node: DaxClusterStatus.Node) -> TableCell {
+        switch node.state {
         case "ready": .good("ready")
-        case "dead": .bad("dead: \(node["lastExit"]?.string ?? "not started")")
+        case "dead": .bad("dead: \(node.lastExit ?? "not started")")
         case let state: .warning(state)
         }
     }

@@ -1,18 +1,14 @@
 public import CommandKit
 public import ControlAPI
-public import JSON
 
 /// The hosts of an attached cluster for people; nothing for a cluster on one machine.
 public struct HostView {
-    private let hosts: [JSONValue]
-    private let cuts: [JSONValue]
+    private let hosts: [HostStatus]
+    private let cuts: [ClusterStatus.Cut]
     private let style: TextStyle
 
-    /// Of an answer that may have the member `hosts`.
-    public init(_ json: JSONValue, _ style: TextStyle) {
-        self.hosts = json.list("hosts")
-        self.cuts = json.list("cuts")
-        self.style = style
+    public init(_ hosts: [HostStatus], cuts: [ClusterStatus.Cut] = [], _ style: TextStyle) {
+        (self.hosts, self.cuts, self.style) = (hosts, cuts, style)
     }
 
     /// A row a host, and a line for each agent that is not heard and each cut.
@@ -24,32 +20,30 @@ public struct HostView {
         )
         var troubles = ""
         for host in self.hosts {
-            let agents = host.list("agents")
-            let unheard = agents.filter { $0["trouble"]?.string != nil }
-            let trip = host["roundTripUs"]?.uint64.map { Figures.duration($0 * 1_000) }
+            let agents = host.agents
+            let unheard = agents.filter { $0.trouble != nil }
+            let trip = host.roundTripUs.map { Figures.duration($0 * 1_000) }
             table.row([
-                .plain(host["host"]?.string ?? "?"),
+                .plain(host.host),
                 unheard.isEmpty
                     ? .number("\(agents.count)")
                     : .warningNumber("\(agents.count - unheard.count) of \(agents.count)"),
-                .number(trip ?? "–"), Self.cell(ClockOffset(in: host)),
+                .number(trip ?? "–"), Self.cell(ClockOffset(host.clockOffsetNs, host.clockErrorNs)),
             ])
             troubles += unheard.map { String(repeating: " ", count: indent) + self.line($0) }
                 .joined()
         }
         for cut in self.cuts {
-            let names = ["from", "to", "source", "target"].map { cut[$0]?.string ?? "?" }
-            troubles += self.style.red("\(names[0]) cannot reach \(names[1])")
-            troubles +=
-                ": \(names[2]) has no connection to \(names[3]), port \(cut["port"]?.int ?? 0)\n"
+            troubles += self.style.red("\(cut.from) cannot reach \(cut.to)")
+            troubles += ": \(cut.source) has no connection to \(cut.target), port \(cut.port)\n"
         }
         return table.rendered(self.style) + troubles
     }
 
-    private func line(_ agent: JSONValue) -> String {
-        let heard = agent["heardAgoMs"]?.uint64.map { "\(Figures.duration($0 * 1_000_000)) ago" }
-        return self.style.yellow("the agent of \(agent["node"]?.string ?? "?") ")
-            + "\(agent["trouble"]?.string ?? "?"); last contact: \(heard ?? "never")\n"
+    private func line(_ agent: HostStatus.Agent) -> String {
+        let heard = agent.heardAgoMs.map { "\(Figures.duration($0 * 1_000_000)) ago" }
+        return self.style.yellow("the agent of \(agent.node) ")
+            + "\(agent.trouble ?? "?"); last contact: \(heard ?? "never")\n"
     }
 
     /// Stands out where the clocks differ for certain.

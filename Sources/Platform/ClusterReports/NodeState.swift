@@ -1,13 +1,13 @@
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// All that is known of a node, and what `atoll status` calls it for that.
 public struct NodeState: Sendable {
     public var isRunning = true
     /// Stopped in its tracks.
     public var isFrozen = false
-    /// What it says of itself; nil when it does not answer.
-    public var report: JSONValue?
+    /// Whether the node reports that it is ready, and its disk's state; nil without a response.
+    public var health: (ready: Bool, disk: String)?
     /// How far its start is, as the supervisor saw it.
     public var phase: String
     /// Whether its region's catalog has a leader, or had one just now.
@@ -16,30 +16,20 @@ public struct NodeState: Sendable {
     public var isRefilled = true
     public var filling: RebuildProgress?
 
-    public init(phase: String, report: JSONValue?) {
+    public init(phase: String, report: NodeAPI.Status?) {
         self.phase = phase
-        self.report = report
+        self.health = report.map { ($0.ready, $0.disk) }
     }
 
     public var text: String {
         guard self.isRunning else { return "dead" }
         guard !self.isFrozen else { return "frozen" }
-        guard let report = self.report else { return "silent" }
+        guard let health = self.health else { return "silent" }
         // It answers, and to clients only with errors.
-        if Self.isStalled(report) { return "disk \(report["disk"]?.string ?? "")" }
+        if ["full", "fails"].contains(health.disk) { return "disk \(health.disk)" }
         let hasServed = self.phase == "ready"
-        guard self.hasCatalog, !hasServed || report["ready"]?.bool == true else {
-            return "leaderless"
-        }
+        guard self.hasCatalog, !hasServed || health.ready else { return "leaderless" }
         let isRefilled = self.isRefilled && self.filling?.refilling ?? 0 == 0
         return hasServed && !isRefilled ? "refilling" : self.phase
     }
-
-    /// Whether a node that says this can write nothing.
-    public static func isStalled(_ report: JSONValue) -> Bool {
-        ["full", "fails"].contains(report["disk"]?.string)
-    }
-
-    /// What the disk of a node that says this has answered; nil while it takes writes.
-    public static func stall(_ report: JSONValue?) -> String? { report?["diskError"]?.string }
 }

@@ -1,67 +1,63 @@
 public import CommandKit
+public import ControlAPI
 import DNSFailover
-public import JSON
+import JSON
 import Primitives
 
 /// What `GET /v1/route` answers, for people.
 public struct RouteView {
     private static let eventsShown = 12
 
-    public let json: JSONValue
-    public let style: TextStyle
+    private let routing: GatewayAPI.Routing
+    private let style: TextStyle
 
-    public init(json: JSONValue, style: TextStyle) {
-        self.json = json
-        self.style = style
+    public init(_ routing: GatewayAPI.Routing, _ style: TextStyle) {
+        (self.routing, self.style) = (routing, style)
     }
 
     /// `atoll route`.
     public var text: String {
-        func time(_ name: String) -> String {
-            Figures.duration(.milliseconds(self.json.count(name)))
+        func time(_ span: UInt64) -> String { Figures.duration(.milliseconds(span)) }
+        let events = self.routing.events.suffix(Self.eventsShown).map { event in
+            self.style.dim("\(self.age(event.at)) ago: ") + Self.sentence(event) + "\n"
         }
-        let events = self.json.list("events").suffix(Self.eventsShown).map { event in
-            self.style.dim("\(self.age(event["at"])) ago: ") + Self.sentence(event) + "\n"
-        }
-        let read = self.json["table"]?.string.map {
+        let read = self.routing.table.map {
             "each health check is a strongly consistent Scan of \($0) and counts toward its "
                 + "metrics and cost\n"
         }
         return self.doors + (read ?? "")
-            + "health checks every \(time("intervalMs")), failure threshold "
-            + "\(self.json.count("threshold")); DNS TTL \(time("ttlMs"))\n\n" + self.table
+            + "health checks every \(time(self.routing.intervalMs)), failure threshold "
+            + "\(self.routing.threshold); DNS TTL \(time(self.routing.ttlMs))\n\n" + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())
     }
 
     /// How it is reached.
     public var doors: String {
-        "global endpoint \(self.url), \(self.json["policy"]?.string ?? "?") routing\n  dig "
-            + "@127.0.0.1 -p \(self.json.count("dnsPort")) \(RouteName.global.text)\n"
+        "global endpoint \(self.url), \(self.routing.policy) routing\n  dig "
+            + "@127.0.0.1 -p \(self.routing.dnsPort) \(RouteName.global.text)\n"
     }
 
-    /// The line of `atoll status`; none without a global endpoint.
+    /// The line of `atoll status`.
     public var summary: String {
-        let regions = self.json.list("regions")
+        let regions = self.routing.regions
         guard !regions.isEmpty else { return "" }
-        let answered = Set(self.json.list("answers").flatMap { $0.texts("regions") }).sorted()
+        let answered = Set(self.routing.answers.flatMap { $0.regions }).sorted()
         let target =
             answered.isEmpty ? self.style.red("no address") : NameList.text(answered, max: 4)
         let troubles = ["unhealthy", "switched off", "joining", "leaving"].map { word in
-            let names = regions.filter { Self.troubles(of: $0).contains(word) }.compactMap {
-                $0["region"]?.string
-            }
+            let names = regions.filter { Self.troubles(of: $0).contains(word) }.map(\.region)
             return names.isEmpty
                 ? "" : "; " + self.style.yellow("\(word): \(NameList.text(names, max: 4))")
         }
         return "global endpoint \(self.url) routes to \(target)\(troubles.joined())\n"
     }
 
-    private static func troubles(of region: JSONValue) -> [String] {
-        (region["healthy"]?.bool == false ? ["unhealthy"] : [])
-            + (region["on"]?.bool == false ? [region["withheld"]?.string ?? "switched off"] : [])
+    private static func troubles(of region: GatewayAPI.Routing.Region) -> [String] {
+        (region.healthy ? [] : ["unhealthy"])
+            + (region.on ? [] : [region.withheld.flatMap { $0 } ?? "switched off"])
     }
 
-    private var url: String { "http://127.0.0.1:\(self.json.count("proxyPort"))" }
+    private var url: String { "http://127.0.0.1:\(self.routing.proxyPort)" }
 
     private var table: String {
         var table = ReportTable(
@@ -71,42 +67,42 @@ public struct RouteView {
             ],
             conceding: [.drop("address"), .drop("for")]
         )
-        for (region, answer) in zip(self.json.list("regions"), self.json.list("answers")) {
-            let told = answer.texts("regions").joined(separator: ", ")
-            let held = answer["heldForMs"]?.uint64.map {
-                "\(answer["held"]?.string ?? "nothing") for \(Figures.duration(.milliseconds($0)))"
+        for (region, answer) in zip(self.routing.regions, self.routing.answers) {
+            let told = answer.regions.joined(separator: ", ")
+            let held = answer.heldForMs.map {
+                "\(answer.held ?? "nothing") for \(Figures.duration(.milliseconds($0)))"
             }
-            let off = "off" + (region["withheld"]?.string.map { " while \($0)" } ?? "")
+            let off = "off" + (region.withheld?.map { " while \($0)" } ?? "")
             table.row([
-                .plain(region["region"]?.string ?? "?"),
-                region["emptyRecord"]?.bool == true
-                    ? .bad("none") : .plain(region["address"]?.string ?? "?"),
-                self.health(region), .number(self.age(region["since"])),
-                region["on"]?.bool == true ? .plain("on") : .warning(off),
+                .plain(region.region),
+                region.emptyRecord
+                    ? .bad("none") : .plain(region.address),
+                self.health(region), .number(self.age(region.since)),
+                region.on ? .plain("on") : .warning(off),
                 told.isEmpty ? .bad("nothing") : .plain(told), .plain(held ?? "–"),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private func health(_ region: JSONValue) -> TableCell {
-        let isHealthy = region["healthy"]?.bool == true
-        guard region.count("streak") > 0 else {
+    private func health(_ region: GatewayAPI.Routing.Region) -> TableCell {
+        let isHealthy = region.healthy
+        guard region.streak > 0 else {
             return isHealthy ? .good("healthy") : .bad("unhealthy")
         }
-        let run = "\(region.count("streak")) of \(self.json.count("threshold"))"
+        let run = "\(region.streak) of \(self.routing.threshold)"
         return isHealthy ? .warning("healthy, \(run) failed") : .bad("unhealthy, \(run) passed")
     }
 
-    private func age(_ time: JSONValue?) -> String {
-        let now = self.json.count("now")
-        return Figures.duration(now - min(now, time?.uint64 ?? now))
+    private func age(_ time: UInt64) -> String {
+        let now = self.routing.now
+        return Figures.duration(now - min(now, time))
     }
 
-    private static func sentence(_ event: JSONValue) -> String {
-        guard let kind = event["kind"]?.string.flatMap(RouteEvent.Kind.init) else { return "?" }
-        let region = event["region"]?.string ?? "?"
-        let clients = "clients" + (event["from"]?.string.map { " in \($0)" } ?? "")
+    private static func sentence(_ event: GatewayAPI.Routing.Event) -> String {
+        guard let kind = RouteEvent.Kind(rawValue: event.kind) else { return "?" }
+        let region = event.region
+        let clients = "clients" + (event.from.map { " in \($0)" } ?? "")
         return switch kind {
         case .checkFailed: "health check of \(region) failed"
         case .checkPassed: "health check of \(region) passed"

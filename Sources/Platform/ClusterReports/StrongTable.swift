@@ -1,9 +1,11 @@
 public import CommandKit
+public import ControlAPI
 public import Dashboard
-public import JSON
 
 /// How the three regions of a strong table stand, by what their voters say.
 public struct StrongTable: Sendable {
+    typealias Log = NodeAPI.StrongTable.Log
+
     /// Of a region, the worst of its partitions counts.
     enum State: String, CaseIterable {
         /// It is the one that stays of a table that is dissolved, and serves without the others.
@@ -19,15 +21,15 @@ public struct StrongTable: Sendable {
         /// Its data were given up; the other two go on without a third.
         case gone
 
-        init(_ log: JSONValue?) {
-            guard let log, log["over"] != true else {
+        init(_ log: Log?) {
+            guard let log, log.over != true else {
                 self = log == nil ? .unknown : .alone
                 return
             }
-            let hasLeader = log["leader"]?.string != nil
+            let hasLeader = log.leader.flatMap { $0 } != nil
             self =
-                log.list("heard").isEmpty
-                ? .noQuorum : !hasLeader ? .electing : log["level"] == true ? .level : .catchingUp
+                log.heard?.isEmpty != false
+                ? .noQuorum : !hasLeader ? .electing : log.level == true ? .level : .catchingUp
         }
     }
 
@@ -38,28 +40,28 @@ public struct StrongTable: Sendable {
     /// By the region that tells, those that it knows to be leaving.
     private var leaving: [String: Set<String>] = [:]
     /// By region, what the voter of each partition says.
-    private var logs: [String: [Int: JSONValue]] = [:]
+    private var logs: [String: [Int: Log]] = [:]
     private let partitionCount: Int
 
     /// What a node says of the strong tables of its region.
     public struct Voice {
         public var region: String
         public var catalogVersion: UInt64
-        public var tables: [JSONValue]
+        public var tables: [NodeAPI.StrongTable]
 
-        public init(region: String, catalogVersion: UInt64, tables: [JSONValue]) {
+        public init(region: String, catalogVersion: UInt64, tables: [NodeAPI.StrongTable]) {
             (self.region, self.catalogVersion, self.tables) = (region, catalogVersion, tables)
         }
     }
 
     /// From the regions of `GET /v1/status`.
-    public static func all(in regions: [JSONValue]) -> [StrongTable] {
+    public static func all(in regions: [ClusterStatus.Region]) -> [StrongTable] {
         let voices = regions.flatMap { region in
-            region.list("nodes").compactMap { $0["report"] }.map { node in
+            region.nodes.compactMap(\.report).map { node in
                 Voice(
-                    region: region["name"]?.string ?? "",
-                    catalogVersion: node["catalog"]?["version"]?.uint64 ?? 0,
-                    tables: node.list("strongTables")
+                    region: region.name,
+                    catalogVersion: node.catalog.version,
+                    tables: node.strongTables ?? []
                 )
             }
         }
@@ -73,7 +75,7 @@ public struct StrongTable: Sendable {
             for told in voice.tables {
                 // A name is free in the region of a witness; a name and three regions are not.
                 var place = tables.firstIndex {
-                    $0.name == told["name"]?.string && $0.voters == told.texts("voters")
+                    $0.name == told.name && $0.voters == told.voters
                 }
                 if place == nil, voice.catalogVersion == latest[voice.region] {
                     place = tables.count
@@ -85,17 +87,17 @@ public struct StrongTable: Sendable {
         return tables.sorted { $0.name < $1.name }
     }
 
-    private init(_ told: JSONValue) {
-        self.name = told["name"]?.string ?? ""
-        self.voters = told.texts("voters")
-        self.witness = told["witness"]?.string
-        self.partitionCount = told.list("logs").count
+    private init(_ told: NodeAPI.StrongTable) {
+        self.name = told.name
+        self.voters = told.voters
+        self.witness = told.witness
+        self.partitionCount = told.logs.count
     }
 
-    private mutating func take(_ told: JSONValue, of region: String) {
-        self.gone.formUnion(told.texts("gone"))
-        self.leaving[region, default: []].formUnion(told.texts("leaving"))
-        for (place, log) in told.list("logs").enumerated() where log != .null {
+    private mutating func take(_ told: NodeAPI.StrongTable, of region: String) {
+        self.gone.formUnion(told.gone)
+        self.leaving[region, default: []].formUnion(told.leaving)
+        for (place, log) in told.logs.enumerated() where log != nil {
             self.logs[region, default: [:]][place] = log
         }
     }
@@ -117,14 +119,14 @@ public struct StrongTable: Sendable {
     }
 
     /// The logs of a region, unless one of them does not tell or is shared no more.
-    private func sharedLogs(of region: String) -> [Int: JSONValue]? {
-        let logs = (self.logs[region] ?? [:]).filter { $1["over"] != true }
+    private func sharedLogs(of region: String) -> [Int: Log]? {
+        let logs = (self.logs[region] ?? [:]).filter { $1.over != true }
         return logs.count == self.partitionCount ? logs : nil
     }
 
     private func logsLed(by region: String) -> Int? {
         self.sharedLogs(of: region)?.values.count {
-            $0["leader"]?.string == region && !$0.list("heard").isEmpty
+            $0.leader == region && $0.heard?.isEmpty == false
         }
     }
 
@@ -143,44 +145,37 @@ public struct StrongTable: Sendable {
         return Moment.Strong(table: self.name, voters: voters)
     }
 
-    public var json: JSONValue {
-        let regions = self.voters.map { region -> JSONValue in
-            let behind = self.sharedLogs(of: region)?.map { place, log in
-                let commit = self.logs.values.compactMap { $0[place]?["commit"]?.uint64 }.max() ?? 0
-                return commit - min(commit, log["applied"]?.uint64 ?? 0)
+    public var status: ClusterStatus.StrongTable {
+        let regions = self.voters.map { region in
+            let behind = self.sharedLogs(of: region)?.map { place, log -> UInt64 in
+                let commit = self.logs.values.compactMap { $0[place]?.commit }.max() ?? 0
+                return commit - min(commit, log.applied ?? 0)
             }
-            return [
-                "region": .string(region), "role": region == self.witness ? "witness" : "replica",
-                "state": .string(self.state(of: region).rawValue),
-                "leads": self.logsLed(by: region).map { .integer($0) } ?? .null,
-                "entriesBehind": behind.map { .integer($0.reduce(0, +)) } ?? .null,
-            ]
+            return ClusterStatus.StrongRegion {
+                ($0.region, $0.role) = (region, region == self.witness ? "witness" : "replica")
+                ($0.state, $0.leads) = (self.state(of: region).rawValue, self.logsLed(by: region))
+                $0.entriesBehind = behind?.reduce(0, +)
+            }
         }
-        return [
-            "table": .string(self.name), "partitions": .integer(self.partitionCount),
-            "regions": .array(regions),
-        ]
+        return .init { ($0.table, $0.partitions, $0.regions) = (self.name, self.partitionCount, regions) }
     }
 
-    /// ``json`` of all, for people.
-    public static func text(_ tables: [JSONValue], _ style: TextStyle) -> String {
+    /// Renders the ``status`` of all tables.
+    public static func text(_ tables: [ClusterStatus.StrongTable], _ style: TextStyle) -> String {
         guard !tables.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["MRSC table", "region", "role", "state", "log leaders", "entries behind"]
         )
         for entry in tables {
-            for region in entry.list("regions") {
-                let state = State(rawValue: region["state"]?.string ?? "") ?? .unknown
+            for region in entry.regions {
+                let state = State(rawValue: region.state) ?? .unknown
                 let word = state == .level ? "caught up" : state.rawValue
-                table.row(
-                    [entry["table"], region["region"], region["role"]].map {
-                        .plain($0?.string ?? "")
-                    } + [
-                        state == .level || state == .alone
-                            ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word)
-                    ]
-                        + ["leads", "entriesBehind"].map { .number(region[$0]?.numberText ?? "–") }
-                )
+                table.row([
+                    .plain(entry.table), .plain(region.region), .plain(region.role),
+                    state == .level || state == .alone
+                        ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word),
+                    .count(region.leads), .count(region.entriesBehind),
+                ])
             }
         }
         return "\n" + table.rendered(style)

@@ -1,5 +1,5 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// One table of a region, put together from what its nodes say; of each partition its leader's word
 /// counts.
@@ -12,73 +12,60 @@ public struct TableReport: Sendable {
         /// In the table, from 1 on: how people call it.
         public var place: Int
         /// What its leader says; nil while there is none that serves.
-        public var lead: JSONValue?
+        public var lead: NodeAPI.Status.Partition?
     }
 
     public let name: String
     private let status: String
     /// What nodes tell of it while it has no permission to replicate.
-    public let denial: JSONValue?
+    public let denial: NodeAPI.Status.Denial?
     private var awaited: Set<String> = []
     public private(set) var partitions: [Partition]
 
     /// The tables of a region, by `GET /v1/status`, as the latest catalog has them: a node that is
     /// cut off still tells of those that are gone.
-    public static func all(in region: JSONValue) -> [TableReport] {
-        let unled = Set(region.list("unled").compactMap(\.uint64))
-        let nodes = region.list("nodes").compactMap { $0["report"] }.filter { $0 != .null }
-        func version(_ node: JSONValue) -> UInt64 { node["catalog"]?["version"]?.uint64 ?? 0 }
-        let latest = nodes.max { version($0) < version($1) }
-        var reports = latest?.list("tables").map(TableReport.init) ?? []
+    public static func all(in region: ClusterStatus.Region) -> [TableReport] {
+        let unled = Set(region.unled)
+        let nodes = region.nodes.compactMap(\.report)
+        let latest = nodes.max { $0.catalog.version < $1.catalog.version }
+        var reports = latest?.tables.map(TableReport.init) ?? []
         let places = Dictionary(zip(reports.map(\.name), reports.indices)) { first, _ in first }
-        for table in nodes.flatMap({ $0.list("tables") }) {
-            guard let place = table["name"]?.string.flatMap({ places[$0] }) else { continue }
-            reports[place].take(table, unled)
+        for table in nodes.flatMap(\.tables) {
+            if let place = places[table.name] { reports[place].take(table, unled) }
         }
         return reports
     }
 
-    private init(_ table: JSONValue) {
-        self.name = table["name"]?.string ?? ""
-        self.status = table["status"]?.string ?? "?"
-        self.denial = table["denial"]
-        self.partitions = table.list("partitions").enumerated().map { position, partition in
-            Partition(
-                id: partition["id"]?.uint64 ?? 0,
-                place: partition["place"]?.int ?? position + 1
-            )
-        }
+    private init(_ table: NodeAPI.Status.Table) {
+        (self.name, self.status, self.denial) = (table.name, table.status, table.denial)
+        self.partitions = table.partitions.map { Partition(id: $0.id, place: $0.place) }
     }
 
-    private mutating func take(_ table: JSONValue, _ unled: Set<UInt64>) {
-        self.awaited.formUnion(table.texts("waitsFor"))
-        for partition in table.list("partitions") {
-            guard let id = partition["id"]?.uint64,
-                let place = self.partitions.firstIndex(where: { $0.id == id })
-            else { continue }
-            guard partition["role"]?.string == "leader", !unled.contains(id) else { continue }
+    private mutating func take(_ table: NodeAPI.Status.Table, _ unled: Set<UInt64>) {
+        self.awaited.formUnion(table.waitsFor)
+        for lead in table.partitions where lead.role == "leader" && !unled.contains(lead.id) {
             // A leader that was cut off may not know yet that there is another one.
-            let former = self.partitions[place].lead?["term"]?.uint64
-            if partition["term"]?.uint64 ?? 0 >= former ?? 0 {
-                self.partitions[place].lead = partition
-            }
+            guard let place = self.partitions.firstIndex(where: { $0.id == lead.id }),
+                lead.term >= self.partitions[place].lead?.term ?? 0
+            else { continue }
+            self.partitions[place].lead = lead
         }
     }
 
     public var led: Int { self.partitions.count { $0.lead != nil } }
-    public var items: Measured { self.sum("items") }
-    public var bytes: Measured { self.sum("bytes") }
-    public var tombstones: Measured { self.sum("tombstones") }
+    public var items: Measured { self.sum { $0.items } }
+    public var bytes: Measured { self.sum { $0.bytes } }
+    public var tombstones: Measured { self.sum { $0.tombstones } }
 
-    private func sum(_ name: String) -> Measured {
+    private func sum(_ count: (NodeAPI.Status.Partition) -> Int?) -> Measured {
         let parts = self.partitions.map { partition -> Measured in
-            partition.lead?[name]?.uint64.map { .exact($0) } ?? .unknown
+            partition.lead.flatMap(count).map { .exact(UInt64(clamping: $0)) } ?? .unknown
         }
         return parts.dropFirst().reduce(parts.first ?? .exact(0), +)
     }
 
     public var leaders: [String] {
-        Set(self.partitions.compactMap { $0.lead?["leader"]?.string }).sorted()
+        Set(self.partitions.compactMap { $0.lead?.leader }).sorted()
     }
 
     /// Its key of KMS cannot be used; a replica is denied then, and no fault has done it.

@@ -11,7 +11,7 @@ public struct PartialErrors: Hashable, Sendable {
     /// None means all.
     public var operations: [String]
     public var table: String?
-    var perMillion: UInt32
+    public var perMillion: UInt32
 
     private static let whole: UInt32 = 1_000_000
 

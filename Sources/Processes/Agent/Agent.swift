@@ -19,7 +19,7 @@ import Topology
     private static let calmTicks = 10
     /// While too few have confirmed its list of founders, it asks again every so many.
     private static let doubtTicks = 20
-    private static let healPage = "/_atoll/heal"
+    
 
     private let loop: EventLoop
     private let settings: AgentSettings
@@ -36,8 +36,8 @@ import Topology
     private var resumedAt: UInt64?
     /// How often it has undone faults by itself.
     private var healings = 0
-    /// Pages of the node that are still to be posted to.
-    private var owed: Set<String> = []
+    /// The requests that the node has yet to confirm.
+    private var owes = (heal: false, keys: false)
     private var isReady = false
     private var failure: String?
     private var isStopping = false
@@ -56,12 +56,13 @@ import Topology
     /// Returns when it is told to stop; throws when it cannot go on.
     func run() async throws(ClusterError) {
         let server: HTTPServer
+        let router = self.makeRouter()
         do throws(LoopError) {
             for signal in Inheritance.stopSignals {
                 try self.loop.onSignal(signal) { self.isStopping = true }
             }
             server = try HTTPServer(self.loop, port: self.settings.port) {
-                .control(await self.answer($0))
+                .control(await router.answer($0))
             }
         } catch {
             throw ClusterError(error.description, hint: "")
@@ -188,26 +189,29 @@ import Topology
 
     private func askNode() async {
         guard let process = self.keeper.process, !process.isFrozen else { return }
-        let status = try? await self.http.send(.status(of: self.settings.clientPort)).get().json
+        let port = self.settings.clientPort
+        let status = await self.http.call(NodeAPI.status, port: port, timeoutMilliseconds: 1_000)
         guard self.keeper.process == process else { return }
-        self.set(isReady: status?["ready"] == true && status?["disk"] == "ok")
+        self.set(isReady: status?.ready == true && status?.disk == "ok")
     }
 
     private func tellNode() async {
         guard self.keeper.process?.isFrozen == false else { return }
-        for page in self.owed.sorted() {
-            self.owed.remove(page)
-            let port = self.settings.clientPort
-            let request = HTTPClient.Request("POST", page, port: port, body: [:])
-            if (try? await self.http.send(request).get())?.status != 200 { self.owed.insert(page) }
-            if page == Self.healPage { self.healings += 1 }
+        let port = self.settings.clientPort
+        if self.owes.heal {
+            self.owes.heal = false
+            if await self.http.call(NodeAPI.heal, port: port) == nil { self.owes.heal = true }
+            self.healings += 1
         }
+        guard self.owes.keys else { return }
+        self.owes.keys = false
+        if await self.http.call(NodeAPI.reloadKeys, port: port) == nil { self.owes.keys = true }
     }
 
     private func heal() {
         self.wish = .running
         // A process that starts knows of no fault.
-        if self.keeper.process != nil { self.owed.insert(Self.healPage) }
+        if self.keeper.process != nil { self.owes.heal = true }
     }
 
     // MARK: The supervisor
@@ -216,31 +220,33 @@ import Topology
         var report = AgentReport()
         (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
         (report.disk, report.founders) = (self.folder.word.disk, self.folder.word.founders)
-        (report.process, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
+        (report.nodeProcess, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
         let absence = self.hasMet ? self.keeper.lastEnd : "its agent " + self.meeting.hindrance
-        (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
-        (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
-        (report.isClockSet, report.keysAt) = (self.meeting.isClockSet, self.folder.keys.savedAt)
-        (report.starts, report.resumedAt) = (self.starts.known.json, self.resumedAt)
+        report.absence = self.keeper.process == nil ? absence : nil
+        report.healings = self.healings
+        (report.clockNs, report.wallNs) = (self.loop.now + self.meeting.origin, TimeText.now)
+        (report.isClockSet, report.keysAtNs) = (self.meeting.isClockSet, self.folder.keys.savedAt)
+        (report.starts, report.resumedAtNs) = (self.starts.known.json, self.resumedAt)
         return report
     }
 
-    private func answer(_ request: ControlRequest) async -> ControlAnswer {
-        if request.method == .post, request.path == RegionStarts.path {
-            return self.starts.take((try? JSONValue(parsing: request.body)) ?? .null)
+    private func makeRouter() -> Router {
+        var router = Router()
+        router.add(AgentAPI.report) { _, _ in self.report }
+        router.add(AgentAPI.keys) { _, _ in self.folder.keys }
+        router.add(AgentAPI.noteStart) { (start, _) throws(APIError) in try self.starts.take(start) }
+        let invalid = APIError(400, "cannot parse the command; check that the Atoll versions match")
+        router.add(AgentAPI.order, invalid: { _ in invalid }) { (order, _) async throws(APIError) in
+            try await self.take(order)
         }
-        if request.path == SavedKeys.path { return ControlAnswer(200, self.folder.keys.json) }
-        guard request.path == AgentOrder.path else {
-            return .error(404, "does not serve this path")
-        }
-        guard request.method == .post else { return ControlAnswer(200, self.report.json) }
-        guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
-            return .error(400, "cannot parse the command; check that the Atoll versions match")
-        }
-        guard order.shape == self.settings.shape else { return .error(409, AgentReport.otherShape) }
+        return router
+    }
+
+    private func take(_ order: AgentOrder) async throws(APIError) -> AgentReport {
+        guard order.shape == self.settings.shape else { throw APIError(409, AgentReport.otherShape) }
         var problem: String?
         switch self.obedience.take(order, now: self.loop.now) {
-        case .refuse(let other): return .error(409, AgentReport.otherSupervisor + other)
+        case .refuse(let other): throw APIError(409, AgentReport.otherSupervisor + other)
         // Its wish is void, but a deed is asked only once.
         case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
         case .obey:
@@ -249,14 +255,14 @@ import Topology
             }
             self.wish = order.wish
             // Its supervisor tells the node itself what is in force.
-            if self.owed.remove(Self.healPage) != nil { self.healings += 1 }
+            if self.owes.heal { self.healings += 1 }
+            self.owes.heal = false
             problem = await self.carryOut(order)
         }
-        var json = self.report.json
-        // What only other agents want.
-        for member in ["founders", "starts"] { json[member] = nil }
-        json["error"] = problem.map { .string($0) }
-        return ControlAnswer(200, json)
+        var report = self.report
+        // Only other agents need the founders and the starts.
+        (report.founders, report.starts, report.error) = (nil, nil, problem)
+        return report
     }
 
     /// - Returns: what it could not do, to follow "its agent".
@@ -274,7 +280,7 @@ import Topology
                     return nil
                 }
                 try self.folder.keep(keys)
-                self.owed.insert("/_atoll/keys")
+                self.owes.keys = true
                 return nil
             }
             guard self.keeper.process == nil else {

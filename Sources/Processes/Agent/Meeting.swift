@@ -108,7 +108,7 @@ import Topology
 
     private func question(to node: Int) -> HTTPClient.Request {
         let (port, patience) = (self.settings.agentPorts[node], Self.patienceMilliseconds)
-        return .init("GET", AgentOrder.path, port: port, timeoutMilliseconds: patience)
+        return AgentAPI.report.request(port: port, timeoutMilliseconds: patience)
     }
 
     /// What agents of this cluster report, and why one does not.
@@ -117,7 +117,7 @@ import Topology
             switch result {
             case .failure(let failure): return (nil, failure.description)
             case .success(let answer):
-                let report = answer.json.flatMap(AgentReport.init)
+                let report = AgentReport(response: answer.json)
                 let isOurs = report?.shape == self.settings.shape
                 return isOurs ? (report, "") : (nil, "it " + AgentReport.otherShape)
             }
@@ -133,10 +133,10 @@ import Topology
         var gauge = ClockGauge()
         for _ in 0..<Self.readings {
             guard let answer = try? await self.http.send(self.question(to: first)).get(),
-                let report = answer.json.flatMap(AgentReport.init)
+                let report = AgentReport(response: answer.json)
             else { return }
             let at = answer.arrivedAt
-            gauge.take(report.clock, own: at, roundTrip: answer.roundTrip, now: at)
+            gauge.take(report.clockNs, own: at, roundTrip: answer.roundTrip, now: at)
         }
         guard let offset = gauge.offset(now: self.loop.now) else { return }
         self.isClockSet = true

@@ -1,5 +1,5 @@
 import CommandKit
-import ControlServer
+import ControlAPI
 import HTTPClient
 import JSON
 import Primitives
@@ -10,13 +10,11 @@ import Topology
 /// A folder that was put back from a copy counts fewer, and its node, which has promised things
 /// since, takes its data for damaged. On one machine the supervisor keeps this ledger.
 @MainLoop final class RegionStarts {
-    static let path = "/starts"
-
     private let settings: AgentSettings
     private let http: HTTPClient
     private let file: String
     private(set) var known: KnownStarts
-    private var word: JSONValue = .null
+    private var word: AgentAPI.Start?
     /// The ports of those who have not heard it yet.
     private var untold: [UInt16] = []
     private var isTelling = false
@@ -29,28 +27,28 @@ import Topology
     }
 
     /// Enters what another agent says.
-    func take(_ word: JSONValue) -> ControlAnswer {
-        guard let node = word["node"]?.string, self.settings.topology.node(named: node) != nil,
-            let disk = word["disk"]?.string, let start = word["start"]?.uint64
-        else { return .error(400, "has no such node") }
+    func take(_ word: AgentAPI.Start) throws(APIError) -> Acknowledgment {
+        guard self.settings.topology.node(named: word.node) != nil else {
+            throw APIError(400, "has no such node")
+        }
         var known = self.known
-        known.take(UInt32(clamping: start), of: node, disk: disk)
+        known.take(UInt32(clamping: word.start), of: word.node, disk: word.disk)
         do throws(FileError) {
             try Files.keep(known.json.serialized(), in: self.file)
         } catch {
-            return .error(500, error.description)
+            throw APIError(500, error.description)
         }
         self.known = known
-        return ControlAnswer(200, ["ok": true])
+        return Acknowledgment()
     }
 
     /// Tells the region what the data say, which must have served; again who has not heard it.
     func tell(_ folder: AgentFolder) async {
         guard let start = folder.start else { return }
         let own = self.settings.node
-        let word: JSONValue = [
-            "node": .string(own.name), "disk": .string(folder.word.disk), "start": .integer(start),
-        ]
+        let word = AgentAPI.Start {
+($0.node, $0.disk, $0.start) = (own.name, folder.word.disk, UInt64(start))
+}
         if word != self.word {
             let ports = self.settings.agentPorts
             let others = self.settings.region.filter { $0 != Int(own.id.index) }
@@ -61,10 +59,10 @@ import Topology
         self.isTelling = true
         let asked = self.untold
         let results = await self.http.gather(
-            asked.map { .init("POST", Self.path, port: $0, body: word) }
+            asked.map { AgentAPI.noteStart.request(word, port: $0) }
         )
         self.isTelling = false
         guard word == self.word else { return }
-        self.untold = zip(asked, results).filter { (try? $1.get())?.status != 200 }.map(\.0)
+        self.untold = zip(asked, results).filter { $1.okJSON == nil }.map(\.0)
     }
 }

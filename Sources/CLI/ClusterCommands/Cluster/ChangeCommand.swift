@@ -1,5 +1,6 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import JSON
@@ -23,44 +24,39 @@ struct ChangeCommand {
     func run() throws(ClusterError) -> Int32 {
         let name = self.command.spec.verb
         guard name != "wait" else {
-            let change = try self.client.ask("GET", "/v1/change")
-            guard change == .null else { return try self.follow(change, of: [:]) }
+            if let change = try self.client.call(SupervisorAPI.change).value {
+ return try self.follow(change, of: [:])
+ }
             self.show("no changes since the cluster started\n", ["change": .null])
             return ExitCode.done
         }
-        let page = name == "plan" ? "/v1/plan" : "/v1/change"
-        let answer = try self.client.send(
-            "POST",
-            page,
-            try self.body(),
-            timeoutMilliseconds: 180_000
-        )
-        let plan = answer.json
-        guard plan["refusals"] != nil else {
-            if !self.isForPeople { self.console.print(plan) }
-            throw ControlClient.error(plan, answer.status)
-        }
-        let view = ChangeView(json: plan, style: self.console.style)
-        let refusals = plan.list("refusals")
-        guard refusals.isEmpty else {
+        let (plan, json) = try self.submit(name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange)
+        let text = plan.text(self.console.style)
+        if let refusal = plan.refusals.first {
             let isOfFile = name == "plan" || name == "apply"
-            self.show(isOfFile ? view.plan + view.refusals : "", plan)
-            throw isOfFile
-                ? ClusterError(
-                    name == "plan" ? "this plan cannot be applied" : "nothing was changed",
-                    hint: ""
-                )
-                : ClusterError(
-                    refusals[0]["reason"]?.string ?? "",
-                    hint: refusals[0]["wayOut"]?.string ?? ""
-                )
+            self.show(isOfFile ? text + plan.refusalText(self.console.style) : "", json)
+            guard isOfFile else { throw ClusterError(refusal.reason, hint: refusal.wayOut) }
+            throw ClusterError(name == "plan" ? "this plan cannot be applied" : "nothing was changed", hint: "")
         }
-        guard name != "plan", let change = plan["change"], change != .null else {
-            self.show(view.plan + self.advice(plan), plan)
+        guard name != "plan", let change = plan.change else {
+            self.show(text + self.advice(plan), json)
             return ExitCode.done
         }
-        if self.isForPeople { self.console.print(view.plan) }
-        return try self.follow(change, of: plan)
+        if self.isForPeople { self.console.print(text) }
+        return try self.follow(change, of: json)
+    }
+
+    /// Returns the plan, even if it was rejected, and the JSON that `--json` prints.
+    private func submit(_ route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (ChangePlan, JSONValue) {
+        switch try self.client.attempt(route, self.spec(), timeoutMilliseconds: 180_000) {
+        case .success(let reply): return (reply.value, reply.json)
+        case .failure(let error):
+            if let plan = try? error.details.decoded(as: ChangePlan.self) {
+                return (plan, JSONValue(encoding: plan))
+            }
+            if !self.isForPeople { self.console.print(error.details) }
+            throw ClusterError(error.message, hint: error.hint ?? "")
+        }
     }
 
     private func show(_ text: String, _ json: JSONValue) {
@@ -68,9 +64,9 @@ struct ChangeCommand {
     }
 
     /// What follows from a plan that was not begun.
-    private func advice(_ plan: JSONValue) -> String {
-        let underWay = ChangeView(json: plan["change"] ?? .null, style: self.console.style).status
-        guard !plan.list("differences").isEmpty else {
+    private func advice(_ plan: ChangePlan) -> String {
+        let underWay = plan.change?.notice(self.console.style) ?? ""
+        guard !plan.differences.isEmpty else {
             return underWay + "nothing to change: the cluster matches the file\n"
         }
         let file = self.command.positional(0).map { " " + StartCommand.quoted($0) } ?? ""
@@ -80,7 +76,7 @@ struct ChangeCommand {
             + self.command.choice + "\n"
     }
 
-    private func body() throws(ClusterError) -> JSONValue {
+    private func spec() throws(ClusterError) -> ChangeSpec {
         let command = self.command
         switch command.spec.name {
         case "node add":
@@ -91,19 +87,18 @@ struct ChangeCommand {
                     hint: "For example: --count 3"
                 )
             }
-            return [
-                "kind": "add", "region": .string(command.positionals[0]), "count": .integer(count),
-                "zone": command.value("--zone").map { .string($0) } ?? .null,
-            ]
+            return ChangeSpec {
+ ($0.kind, $0.region) = ("add", command.positionals[0])
+ ($0.count, $0.zone) = (count, command.value("--zone"))
+ }
         case "node remove", "node replace":
-            return ["kind": .string(command.spec.verb), "node": .string(command.positionals[0])]
+            return ChangeSpec { ($0.kind, $0.node) = (command.spec.verb, command.positionals[0]) }
         default:
             let (path, bytes) = try self.file()
-            return [
-                "kind": "file", "path": .string(path),
-                "text": .string(String(decoding: bytes, as: UTF8.self)),
-                "replicas": .bool(!command.has("--without-replicas")),
-            ]
+            return ChangeSpec {
+ ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
+ $0.replicas = !command.has("--without-replicas")
+ }
         }
     }
 
@@ -129,39 +124,39 @@ struct ChangeCommand {
 
     // MARK: Looking on
 
-    private func follow(_ change: JSONValue, of plan: JSONValue) throws(ClusterError) -> Int32 {
+    private func follow(_ change: ChangeStatus, of plan: JSONValue) throws(ClusterError) -> Int32 {
         let end = try MainLoop.run { loop throws(ClusterError) in
             try await self.end(of: change, loop)
         }
         var json = plan
-        json["change"] = end
-        self.show(ChangeView(json: end, style: self.console.style).result, json)
-        let calledBack = end.texts("calledBack").dropFirst(change.texts("calledBack").count)
+        json["change"] = JSONValue(encoding: end)
+        self.show(end.result(self.console.style), json)
+        let calledBack = end.calledBack.dropFirst(change.calledBack.count)
         guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.verb) else {
             let names = calledBack.joined(separator: ", ")
             let text = "another command removed \(names) before the join finished"
             throw ClusterError(text, hint: "See: atoll status")
         }
-        switch end["state"]?.string {
+        switch end.state {
         case "done": return ExitCode.done
         case "unproved": return ExitCode.undecided
         default: return ExitCode.failed
         }
     }
 
-    @MainLoop private func end(of first: JSONValue, _ loop: EventLoop) async throws(ClusterError)
-        -> JSONValue
-    {
-        let isTerminal = isatty(STDOUT_FILENO) == 1
+    @MainLoop private func end(of first: ChangeStatus, _ loop: EventLoop) async throws(ClusterError)
+        -> ChangeStatus
+ {
+ let isTerminal = isatty(STDOUT_FILENO) == 1
         let erase = isTerminal ? "\r\u{1B}[K" : ""
         var (change, told, toldAt) = (first, Set<String>(), loop.now)
         defer { if self.isForPeople { self.console.print(erase) } }
-        while ["underWay", "proving"].contains(change["state"]?.string) {
+        while change.isInProgress {
             var text = ""
-            for obstacle in change.texts("waitsFor") where told.insert(obstacle).inserted {
+            for obstacle in change.waitsFor where told.insert(obstacle).inserted {
                 text += erase + self.console.style.yellow("  waiting for ") + obstacle + "\n"
             }
-            let progress = "  " + ChangeView(json: change, style: self.console.style).progress
+            let progress = "  " + change.progressText
             if isTerminal {
                 text += erase + progress.prefix((self.console.style.width ?? 80) - 1)
             } else if loop.now - toldAt >= Self.lineInterval, told.insert(progress).inserted {
@@ -171,7 +166,8 @@ struct ChangeCommand {
             if self.isForPeople { self.console.print(text) }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
             do throws(ClusterError) {
-                change = try self.client.ask("GET", "/v1/change?id=\(first["id"]?.int ?? 0)")
+                let query = ChangeQuery { $0.id = "\(first.id)" }
+ change = try self.client.call(SupervisorAPI.change, query).value ?? ChangeStatus()
             } catch {
                 let hint =
                     "The change resumes when the cluster is running again; to follow it: atoll "

@@ -1,4 +1,5 @@
 public import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 
@@ -27,7 +28,7 @@ public enum DownCommand {
     ) throws(ClusterError) -> Int32 {
         state.mindItsInside()
         do throws(ClusterError) {
-            _ = try ControlClient(cluster: state).ask("POST", "/v1/shutdown")
+            _ = try ControlClient(cluster: state).call(SupervisorAPI.shutdown)
         } catch {
             // It may still be starting, or be stuck; the signal means the same. A stopped process
             // does not see it.

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterReports
 import CommandKit
+import ControlAPI
 import DNSFailover
 public import JSON
 import Primitives
@@ -57,7 +58,7 @@ extension Topology {
     private var daxTable: String {
         let plans = self.daxPlans
         guard !plans.isEmpty else { return "" }
-        return "\n" + DaxTables(clusters: plans.map(\.json), style: .plain).endpoints
+        return "\n" + DaxTables(clusters: plans.map(\.status), style: .plain).endpoints
             + plans.map { "  \($0.label): \($0.settings.text)\n" }.joined()
     }
 

@@ -1,14 +1,24 @@
 import ClusterFiles
 import CommandKit
+import ControlAPI
 import JSON
 
 /// `atoll cluster upgrade`: has the supervisor take one step after the other, and tells of each.
 struct UpgradeCommand {
+    /// What `--json` prints.
+    private struct Report: Encodable {
+        var done = false
+        var steps: [JSONValue] = []
+        @Omitted var program: JSONValue?
+        @IfPresent var programs: [ProgramStatus]??
+        @Omitted var error: String?
+        @Omitted var hint: String?
+    }
+
     private let command: ParsedCommand
     private let console: Console
     private let client: ControlClient
-    /// What programs are told in the end.
-    private var report: JSONValue = ["done": false, "steps": .array([])]
+    private var report = Report()
 
     /// A step ends by itself when it makes no progress.
     private static let patienceMilliseconds = 3_600_000
@@ -33,24 +43,25 @@ struct UpgradeCommand {
         let program = try MainLoop.run { loop throws(ClusterError) in
             try await shelf.add(file, on: loop)
         }
-        self.report["program"] = program.json
-        var wish: JSONValue = ["build": .string(program.build)]
-        if let only = self.command.value("--only") { wish["only"] = .string(only) }
-        let steps = try self.ask(wish).list("steps").map { $0.array ?? [] }
+        self.report.program = program.json
+        let only = self.command.value("--only")
+        let steps = try self.ask(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
         let count = Figures.count(steps.joined().count, "node")
         self.say(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
         self.say(program.text + "\n")
-        let names = steps.map { $0.compactMap(\.string).joined(separator: ", ") }
+        let names = steps.map { $0.joined(separator: ", ") }
         let lines = names.enumerated().map { "  \($0.offset + 1)/\(steps.count) \($0.element)" }
         let width = lines.map(\.count).max() ?? 0
         for (nodes, line) in zip(steps, lines) {
             self.say(line + String(repeating: " ", count: width - line.count + 2))
             do throws(ClusterError) {
-                let step = try self.ask([
-                    "build": .string(program.build), "nodes": .array(nodes),
-                    "more": .bool(nodes != steps.last),
-                ])
-                self.report["steps"] = .array(self.report.list("steps") + [step])
+                let request = UpgradeRequest {
+                    ($0.build, $0.nodes, $0.more) = (program.build, nodes, nodes != steps.last)
+                }
+                let step = try self.ask(request)
+                var json = JSONValue(encoding: step)
+                json["programs"] = nil
+                self.report.steps.append(json)
                 self.say(self.text(of: step) + "\n")
             } catch {
                 self.say(self.console.style.red("the upgrade stopped") + "\n")
@@ -64,30 +75,27 @@ struct UpgradeCommand {
     }
 
     /// The supervisor's answer; what it says of who runs what goes into the report.
-    private mutating func ask(_ body: JSONValue) throws(ClusterError) -> JSONValue {
+    private mutating func ask(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
         // What was said before a step is not known to hold after it.
-        self.report["programs"] = .null
-        let (status, json) = try self.client.send(
-            "POST",
-            "/v1/upgrade",
-            body,
-            timeoutMilliseconds: Self.patienceMilliseconds
-        )
-        self.report["programs"] = json["programs"] ?? .null
-        guard status == 200 else { throw ControlClient.error(json, status) }
-        var rest = json
-        rest["programs"] = nil
-        return rest
+        self.report.programs = .some(nil)
+        let timeout = Self.patienceMilliseconds
+        switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout) {
+        case .success(let reply):
+            self.report.programs = reply.value.programs
+            return reply.value
+        case .failure(let error):
+            let details = try? error.details.decoded(as: UpgradeResponse.self)
+            self.report.programs = .some(details?.programs)
+            throw ClusterError(error.message, hint: error.hint ?? "")
+        }
     }
 
-    private func text(of step: JSONValue) -> String {
-        func time(_ name: String) -> String {
-            Figures.duration((step[name]?.uint64 ?? 0) * 1_000_000)
-        }
+    private func text(of step: UpgradeResponse) -> String {
+        func time(_ span: UInt64?) -> String { Figures.duration((span ?? 0) * 1_000_000) }
         let style = self.console.style
-        let handed = step["handedOver"]?.int.map { "transferred \(Figures.count($0, "leader")), " }
-        let isNoticed = step["unnoticed"]?.bool == false
-        return (handed ?? "") + "ready in \(time("readyMs")), caught up in \(time("caughtUpMs")) "
+        let handed = step.handedOver.map { "transferred \(Figures.count($0, "leader")), " }
+        let isNoticed = step.unnoticed == false
+        return (handed ?? "") + "ready in \(time(step.readyMs)), caught up in \(time(step.caughtUpMs)) "
             + style.green("✓")
             + (isNoticed
                 ? style.yellow(
@@ -96,14 +104,13 @@ struct UpgradeCommand {
     }
 
     private mutating func end(_ failure: ClusterError?) {
-        self.report["done"] = .bool(failure == nil)
-        self.say(ProgramView(self.report.list("programs")).text)
+        self.report.done = failure == nil
+        self.say(ProgramView(self.report.programs.flatMap { $0 } ?? []).text)
         if let failure {
-            self.report["error"] = .string(failure.message)
-            self.report["hint"] = .string(failure.hint)
+            (self.report.error, self.report.hint) = (failure.message, failure.hint)
             self.console.error(failure.message, hint: failure.hint)
         }
-        if self.command.has("--json") { self.console.print(self.report) }
+        if self.command.has("--json") { self.console.print(JSONValue(encoding: self.report)) }
     }
 
     private func say(_ text: String) {

@@ -1,6 +1,6 @@
 import ClusterReports
 import CommandKit
-public import JSON
+public import ControlAPI
 public import Primitives
 
 /// How the refilling of nodes that came back empty goes, by what `GET /v1/copies` says of them time
@@ -21,7 +21,7 @@ public struct RefillProgress {
     /// When there was progress last.
     private var movedAt: Nanoseconds
     /// What was said last of each node.
-    public private(set) var nodes: [JSONValue] = []
+    public private(set) var nodes: [CopyStatus.Node] = []
 
     /// So long without progress it is given up when something stands in the way, and else.
     private static let patience: (hindered: Nanoseconds, else: Nanoseconds) = (
@@ -34,31 +34,24 @@ public struct RefillProgress {
         self.movedAt = now
     }
 
-    public mutating func take(_ json: JSONValue, now: Nanoseconds) -> Stage {
-        self.nodes = json.list("nodes").filter { self.names.contains($0["name"]?.string ?? "") }
+    public mutating func take(_ status: CopyStatus, now: Nanoseconds) -> Stage {
+        self.nodes = status.nodes.filter { self.names.contains($0.name) }
         let sum = Sum(self.nodes)
         if self.isProgress(sum) { self.movedAt = now }
         self.last = sum
         guard !sum.isWhole else { return .whole }
-        let regions = self.nodes.compactMap { $0["region"]?.string }
-        let leaderless = json.list("leaderless").filter {
-            regions.contains($0["region"]?.string ?? "")
-        }
-        let obstacles =
-            self.nodes.compactMap(Self.obstacle) + leaderless.compactMap { $0["text"]?.string }
+        let regions = self.nodes.map(\.region)
+        let leaderless = status.leaderless.filter { regions.contains($0.region) }
+        let obstacles = self.nodes.compactMap(Self.obstacle) + leaderless.map(\.text)
         // Neither passes by itself.
-        let isHopeless =
-            leaderless.contains { $0["lost"]?.bool == true }
-            || self.nodes.contains { !Self.holders($0).isEmpty }
+        let isHopeless = leaderless.contains(where: \.lost) || self.nodes.contains { !$0.heldBy.isEmpty }
         let patience = obstacles.isEmpty ? Self.patience.else : Self.patience.hindered
         return isHopeless || now - self.movedAt > patience ? .stuck(obstacles) : .underWay
     }
 
     /// What clients write meanwhile makes copies larger, and no copy whole.
     private mutating func isProgress(_ sum: Sum) -> Bool {
-        let answering = Set(
-            self.nodes.filter { ($0["copies"] ?? .null) != .null }.compactMap { $0["name"]?.string }
-        )
+        let answering = Set(self.nodes.filter { $0.copies != nil }.map(\.name))
         defer { self.answering = answering }
         let isAnew = !answering.isSubset(of: self.answering)
         let former = isAnew ? (whole: 0, missing: .max) : self.best
@@ -68,18 +61,14 @@ public struct RefillProgress {
         return isAnew || self.best != former
     }
 
-    /// The faults that keep a node from running.
-    private static func holders(_ node: JSONValue) -> [String] { node.texts("heldBy") }
-
     /// Why a node that does not answer cannot be refilled.
-    private static func obstacle(_ node: JSONValue) -> String? {
-        let name = node["name"]?.string ?? "?"
-        let holders = self.holders(node)
+    private static func obstacle(_ node: CopyStatus.Node) -> String? {
+        let (name, holders) = (node.name, node.heldBy)
         if let first = holders.first {
             return "\(name) is not running because of \(holders.joined(separator: ", ")); heal "
                 + "that too: atoll heal \(first)"
         }
-        return (node["copies"] ?? .null) == .null ? "\(name) does not respond" : nil
+        return node.copies == nil ? "\(name) does not respond" : nil
     }
 
     /// `5 of 17 copies are whole, 3.1 MB of 9.8 MB`.
@@ -103,10 +92,10 @@ public struct RefillProgress {
 
         init() {}
 
-        init(_ nodes: [JSONValue]) {
-            let copies = nodes.compactMap { $0["copies"] }.filter { $0 != .null }
+        init(_ nodes: [CopyStatus.Node]) {
+            let copies = nodes.compactMap(\.copies)
             self.isHeard = copies.count == nodes.count && !copies.isEmpty
-            for filling in copies.map(RebuildProgress.init) {
+            for filling in copies {
                 self.placed += filling.placed
                 self.whole += filling.whole
                 self.bytes += filling.bytes

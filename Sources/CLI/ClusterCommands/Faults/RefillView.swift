@@ -12,6 +12,13 @@ struct RefillView {
     /// False for programs, which want the end alone.
     let isShown: Bool
 
+    /// The member `refill` that `--json` prints.
+    private struct Outcome: Codable {
+        var whole: Bool
+        var elapsedMs: UInt64
+        var nodes: [CopyStatus.Node]
+    }
+
     private static let intervalMilliseconds: UInt64 = 200
 
     /// Waits until all copies are whole, or lack what nobody can give.
@@ -23,47 +30,36 @@ struct RefillView {
         let names = fault.measurements.map(\.what)
         let end = try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop)
         }
-        return (end["whole"]?.bool == true, end)
+        return (end.whole, JSONValue(encoding: end))
     }
 
     @MainLoop private func follow(
         _ names: [String],
         _ loop: EventLoop
-    ) async throws(ClusterError) -> JSONValue {
+    ) async throws(ClusterError) -> Outcome {
         let start = loop.now
         var progress = RefillProgress(of: names, now: start)
         while true {
-            let json = try self.client.ask("GET", "/v1/copies")
+            let status = try self.client.call(SupervisorAPI.copies).value
             let now = loop.now
             let elapsed = now - start
-            switch progress.take(json, now: now) {
+            switch progress.take(status, now: now) {
             case .whole:
                 self.show(
                     "rebuilt \(progress.total), in \(Figures.duration(elapsed)) "
                         + self.console.style.green("✓")
                 )
-                return Self.json(progress.nodes, isWhole: true, elapsed)
+                return Outcome(whole: true, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
             case .stuck(let obstacles):
                 self.show(
                     self.console.style.red("rebuild incomplete: ") + progress.text
                         + obstacles.map { "\n  " + $0 }.joined()
                 )
-                return Self.json(progress.nodes, isWhole: false, elapsed)
+                return Outcome(whole: false, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
             case .underWay: self.show("rebuilding: " + progress.text, isLast: false)
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
-    }
-
-    private static func json(
-        _ nodes: [JSONValue],
-        isWhole: Bool,
-        _ elapsed: Nanoseconds
-    ) -> JSONValue {
-        [
-            "whole": .bool(isWhole), "elapsedMs": .integer(elapsed / 1_000_000),
-            "nodes": .array(nodes),
-        ]
     }
 
     /// On a terminal progress is one line that is written over; elsewhere only the end is told.

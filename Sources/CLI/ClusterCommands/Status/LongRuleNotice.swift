@@ -1,13 +1,13 @@
 import ClusterReports
 import CommandKit
-import JSON
+import ControlAPI
 import Primitives
 
 /// What `atoll status` says of the scale of time, and of replicas whose time runs out.
 enum LongRuleNotice {
     /// Empty where time is real and every replica has its permission.
-    static func text(_ status: JSONValue, _ style: TextStyle) -> String {
-        let time = status["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
+    static func text(_ status: ClusterStatus, _ style: TextStyle) -> String {
+        let time = status.time.flatMap(TimeScale.init(factor:)) ?? .real
         var text = ""
         if time != .real {
             let day = Figures.longDuration(time.span(written: .seconds(86_400)))
@@ -15,16 +15,16 @@ enum LongRuleNotice {
                 style.yellow("time \(time.text): ")
                 + "long timeouts are accelerated; one day takes \(day)\n"
         }
-        for region in status.list("regions") {
+        for region in status.regions {
             for table in TableReport.all(in: region) {
                 guard let denial = table.denial else { continue }
-                let fate = denial["isStrong"] == true ? "permanently lost" : "a single-Region table"
-                let left = denial["leftMs"]?.uint64.map {
+                let fate = denial.isStrong ? "permanently lost" : "a single-Region table"
+                let left = denial.leftMs.map {
                     " in " + Figures.duration(.milliseconds($0), at: time)
                 }
                 text += style.red(table.isKeyless ? "no KMS key: " : "no permission to replicate: ")
                 text +=
-                    "\(table.name) in \(region["name"]?.string ?? "?") "
+                    "\(table.name) in \(region.name) "
                     + "\(left == nil ? "is" : "will be") \(fate)\(left ?? "")\n"
             }
         }

@@ -1,69 +1,65 @@
 import ClusterReports
 public import CommandKit
-import ControlAPI
-public import JSON
+public import ControlAPI
+import JSON
 
 /// `atoll status` for people: nodes, tables, faults and what happened last.
 public struct StatusView {
-    private let json: JSONValue
+    private let status: ClusterStatus
     private let style: TextStyle
     var hasPartitions = false
     /// ``ParsedCommand/choice``.
     var choice = ""
 
-    public init(_ json: JSONValue, _ style: TextStyle) {
-        self.json = json
+    public init(_ status: ClusterStatus, _ style: TextStyle) {
+        self.status = status
         self.style = style
     }
 
-    private var regions: [JSONValue] { self.json.list("regions") }
-
     public var text: String {
-        let dax = DaxTables(clusters: self.json.list("dax"), style: self.style).nodes
+        let dax = DaxTables(clusters: self.status.dax ?? [], style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
-        text += StrongTable.text(self.json.list("strong"), self.style)
-        let hosts = HostView(self.json, self.style).text()
+        text += StrongTable.text(self.status.strong ?? [], self.style)
+        let hosts = HostView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style).text()
         if !hosts.isEmpty { text += "\n" + hosts }
-        for node in self.regions.flatMap({ $0.list("nodes") }) {
+        for node in self.status.nodes {
             if let end = Self.longEnd(of: node) {
                 text +=
-                    self.style.red("\(node["name"]?.string ?? "?") is not running: ") + end + "\n"
+                    self.style.red("\(node.name) is not running: ") + end + "\n"
             }
-            guard let stall = NodeState.stall(node["report"]) else { continue }
-            text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"
+            guard let stall = node.report?.diskError else { continue }
+            text += self.style.red("\(node.name) cannot write: ") + stall + "\n"
         }
-        for group in self.json.list("leaderless") {
-            text += self.style.red("no leader: ") + (group["text"]?.string ?? "?") + "\n"
-            if let hint = group["hint"]?.string { text += self.style.dim("  \(hint)\n") }
+        for group in self.status.leaderless {
+            text += self.style.red("no leader: ") + group.text + "\n"
+            if let hint = group.hint { text += self.style.dim("  \(hint)\n") }
         }
-        text += ProgramView(self.json.list("programs")).notice(self.style)
-        text += ChangeView(json: self.json["change"] ?? .null, style: self.style).status
-        text += RouteView(json: self.json["route"] ?? .null, style: self.style).summary
-        text += TraceNotice.text(self.json, self.style)
-        text += LongRuleNotice.text(self.json, self.style)
-        text += StrandedView.text(self.json, self.style)
-        text += StreamTable.shortened(self.json.list("shortStreams"), self.style)
+        text += ProgramView(self.status.programs).notice(self.style)
+        text += self.status.change?.notice(self.style) ?? ""
+        text += self.status.route.map { RouteView($0, self.style).summary } ?? ""
+        text += TraceNotice.text(self.status, self.style)
+        text += LongRuleNotice.text(self.status, self.style)
+        text += StrandedView.text(["stranded": self.status.stranded], self.style)  // BRIDGE
+        text += StreamTable.shortened(self.status.shortStreams.array ?? [], self.style)  // BRIDGE
         if self.hasPartitions { text += "\n" + self.partitionTable }
-        let faults: [FaultStatus] = (try? self.json["faults"]?.decoded()) ?? []
-        if !faults.isEmpty {
-            text += "\n" + FaultView(self.style, choice: self.choice).list(faults)
+        if !self.status.faults.isEmpty {
+            text += "\n" + FaultView(self.style, choice: self.choice).list(self.status.faults)
         }
-        let events = self.json.list("events")
-        for event in events.suffix(5) {
-            let ago = Figures.duration((event["agoMs"]?.uint64 ?? 0) * 1_000_000)
-            let line = (event["text"]?.string ?? "").split(separator: "\n").first ?? ""
+        for event in self.status.events.suffix(5) {
+            let ago = Figures.duration(event.agoMs * 1_000_000)
+            let line = event.text.split(separator: "\n").first ?? ""
             text += self.style.dim("\(ago) ago: ") + line + "\n"
         }
         return text
     }
 
     private var headline: String {
-        let nodes = self.regions.flatMap { $0.list("nodes") }
-        let ready = nodes.filter { $0["state"]?.string == "ready" }.count
-        let name = self.style.bold(self.json["cluster"]?.string ?? "?")
-        let phase = self.json["phase"]?.string ?? "?"
+        let nodes = self.status.nodes
+        let ready = nodes.filter { $0.state == "ready" }.count
+        let name = self.style.bold(self.status.cluster)
+        let phase = self.status.phase
         let isReady = phase == "ready"
-        let uptime = Figures.duration((self.json["uptimeMs"]?.uint64 ?? 0) * 1_000_000)
+        let uptime = Figures.duration(self.status.uptimeMs * 1_000_000)
         let state =
             "\(name): \(isReady ? phase : self.style.yellow(phase)), up \(uptime), "
             + "\(ready) of \(nodes.count) nodes ready,"
@@ -76,32 +72,32 @@ public struct StatusView {
 
     /// The regions that fail their clients although nodes are well; a line each.
     private var outages: String {
-        self.regions.compactMap { region in
-            guard let outage = region["outage"]?.string else { return nil }
+        self.status.regions.compactMap { region in
+            guard let outage = region.outage else { return nil }
             // The values of `outage` are stable JSON; people see the names of `--shape`.
             let effect =
                 outage == "never answers"
                 ? "is silent" : outage.replacing("answers ", with: "returns error ")
             let isPartial = outage == OutageWords.failsSome
             return self.style.red(isPartial ? "errors for clients: " : "down for clients: ")
-                + "\(region["name"]?.string ?? "?"), whose endpoint \(effect)\n"
+                + "\(region.name), whose endpoint \(effect)\n"
         }.joined()
     }
 
     /// Its address, or why there is none; and how often it had to be started again.
     private var gateway: String {
-        let gateway = self.json["gateway"] ?? .null
-        let state = gateway["state"]?.string ?? "?"
-        let port = gateway["port"]?.int ?? 0
-        let scheme = self.json["scheme"]?.string ?? "http"
+        let gateway = self.status.gateway
+        let state = gateway.state
+        let port = gateway.port
+        let scheme = self.status.scheme ?? "http"
         var text = state == "ready" ? "\(scheme)://127.0.0.1:\(port)" : self.style.red(state)
-        guard let end = gateway["lastEnd"], let how = end["how"]?.string else { return text }
-        let ago = Figures.duration((end["agoMs"]?.uint64 ?? 0) * 1_000_000)
-        let restarts = gateway["restarts"]?.int ?? 0
+        guard let end = gateway.lastEnd else { return text }
+        let ago = Figures.duration(end.agoMs * 1_000_000)
+        let restarts = gateway.restarts
         text +=
             " (restarted \(restarts) \(restarts == 1 ? "time" : "times"); last exit \(ago) ago: "
-        text += how
-        if let next = gateway["nextStartMs"]?.uint64 {
+        text += end.how
+        if let next = gateway.nextStartMs {
             text += "; next start in \(Figures.duration(next * 1_000_000))"
         }
         return text + ")"
@@ -118,75 +114,67 @@ public struct StatusView {
                 .drop("pid"), .drop("up"),
             ]
         )
-        for region in self.regions {
-            for (index, node) in region.list("nodes").enumerated() {
-                let report = node["report"] ?? .null
+        for region in self.status.regions {
+            for (index, node) in region.nodes.enumerated() {
+                let report = node.report
                 table.row([
-                    .plain(index == 0 ? region["name"]?.string ?? "" : ""),
-                    .plain(node["name"]?.string ?? ""), Self.state(node),
-                    .number(node["pid"]?.numberText ?? "–"),
-                    .number(node["port"]?.numberText ?? ""),
-                    .number(report["groups"]?["leading"]?.numberText ?? "–"),
-                    .number(report["groups"]?["total"]?.numberText ?? "–"),
-                    .number(Self.share(of: node["name"]?.string ?? "", report)),
-                    .number(report["residentBytes"]?.uint64.map(Figures.bytes) ?? "–"),
-                    Self.clock(report), Self.disk(node),
-                    .number(
-                        report["uptimeMs"]?.uint64.map { Figures.duration($0 * 1_000_000) } ?? "–"
-                    ),
+                    .plain(index == 0 ? region.name : ""),
+                    .plain(node.name), Self.state(node),
+                    .count(node.pid), .count(node.port),
+                    .count(report?.groups.leading), .count(report?.groups.total),
+                    .number(Self.share(of: node)),
+                    .number(report.map { Figures.bytes($0.residentBytes) } ?? "–"),
+                    Self.clock(report?.clock.offsetNs ?? 0), Self.disk(node),
+                    .number(report.map { Figures.duration($0.uptimeMs * 1_000_000) } ?? "–"),
                 ])
             }
         }
         return table.rendered(self.style)
     }
 
-    private static func clock(_ report: JSONValue) -> TableCell {
-        let offset = report["clock"]?["offsetNs"]?.int ?? 0
-        return offset == 0
-            ? .number("–") : .warningNumber(Figures.signedDuration(Int64(offset)))
+    private static func clock(_ offset: Int64) -> TableCell {
+ offset == 0 ? .number("–") : .warningNumber(Figures.signedDuration(offset))
     }
 
     /// Of a process that does not answer nobody knows more than what was done to its disk.
-    private static func disk(_ node: JSONValue) -> TableCell {
-        if node["wiped"]?.bool == true { return .bad("erased") }
-        switch node["report"]?["disk"]?.string {
+    private static func disk(_ node: ClusterStatus.Node) -> TableCell {
+        if node.wiped { return .bad("erased") }
+        switch node.report?.disk {
         case "ok": return .plain("ok")
         case let state?: return .bad(state)
         case nil: return .plain("–")
         }
     }
 
-    private static func state(_ node: JSONValue) -> TableCell {
-        let state = node["state"]?.string ?? "?"
+    private static func state(_ node: ClusterStatus.Node) -> TableCell {
+        let state = node.state
         switch state {
         case "ready":
-            let standing = node["standing"]?.string ?? "member"
-            return standing == "member" ? .good(state) : .warning("ready, \(standing)")
+            return node.standing == "member" ? .good(state) : .warning("ready, \(node.standing)")
         case "refilling":
             // Leaders know how much is placed there; none may be left to ask.
-            guard let copies = node["copies"], let placed = copies["placed"]?.int, placed > 0 else {
+            guard let copies = node.copies, copies.placed > 0 else {
                 return .warning("rebuilding: ?")
             }
-            return .warning("rebuilding: \(copies["whole"]?.int ?? 0) of \(placed)")
+            return .warning("rebuilding: \(copies.whole) of \(copies.placed)")
         case "disk full", "disk fails": return .bad(state)
         case "dead":
             return .bad(
                 self.longEnd(of: node) == nil
-                    ? "dead: \(node["lastExit"]?.string ?? "?")" : "dead: see below"
+                    ? "dead: \(node.lastExit ?? "?")" : "dead: see below"
             )
         default: return .warning(state)
         }
     }
 
     /// Why a node is dead, where an agent has said more of that than a cell takes.
-    private static func longEnd(of node: JSONValue) -> String? {
-        node["lastExit"]?.string.flatMap { node["state"] == "dead" && $0.count > 30 ? $0 : nil }
+    private static func longEnd(of node: ClusterStatus.Node) -> String? {
+        node.lastExit.flatMap { node.state ==  "dead" && $0.count > 30 ? $0 : nil }
     }
 
     /// A node's part of its region's ring: `33.1 %`.
-    private static func share(of name: String, _ report: JSONValue) -> String {
-        let entry = report["ring"]?.array?.first { $0["node"]?.string == name }
-        guard let text = entry?["share"]?.numberText, let share = Double(text) else { return "–" }
+    private static func share(of node: ClusterStatus.Node) -> String {
+ guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else { return "–" }
         let tenths = Int((share * 1000).rounded())
         return "\(tenths / 10).\(tenths % 10) %"
     }
@@ -196,10 +184,7 @@ public struct StatusView {
             headings: ["table", "region", "status", "partitions led", "items", "bytes", "leaders"],
             conceding: [.shorten("leaders", to: 12), .drop("leaders"), .drop("bytes")]
         )
-        let all = self.regions.map { region in
-            let last = region.texts("tables")
-            return (region["name"]?.string ?? "", TableReport.all(in: region), last)
-        }
+        let all = self.status.regions.map { ($0.name, TableReport.all(in: $0), $0.tables) }
         let names = Set(all.flatMap { $0.1.map(\.name) + $0.2 }).sorted()
         for name in names {
             for (region, tables, last) in all {
@@ -222,7 +207,7 @@ public struct StatusView {
             }
         }
         guard names.isEmpty else { return table.rendered(self.style) }
-        let isKnown = self.json["leaderless"]?.array?.isEmpty ?? true
+        let isKnown = self.status.leaderless.isEmpty
         return isKnown ? "no tables yet\n" : "cannot list the tables until a leader is available\n"
     }
 
@@ -234,20 +219,16 @@ public struct StatusView {
             ],
             conceding: [.drop("commit"), .drop("applied"), .drop("term"), .drop("bytes")]
         )
-        for region in self.regions {
+        for region in self.status.regions {
             for report in TableReport.all(in: region) {
                 for partition in report.partitions {
                     let lead = partition.lead
-                    let figures = ["term", "commit", "applied", "items"].map { name -> TableCell in
-                        .number(lead?[name]?.numberText ?? "–")
-                    }
-                    table.row(
-                        [
-                            .plain(report.name), .plain(region["name"]?.string ?? ""),
-                            .number("\(partition.place)"),
-                            lead.map { .plain($0["leader"]?.string ?? "–") } ?? .bad("none"),
-                        ] + figures + [.number(lead?["bytes"]?.uint64.map(Figures.bytes) ?? "–")]
-                    )
+                    table.row([
+                        .plain(report.name), .plain(region.name), .count(partition.place),
+                        lead.map { .plain($0.leader ?? "–") } ?? .bad("none"),
+                        .count(lead?.term), .count(lead?.commit), .count(lead?.applied), .count(lead?.items),
+                        .number(lead.map { Figures.bytes(UInt64(clamping: $0.bytes)) } ?? "–"),
+                    ])
                 }
             }
         }

@@ -1,11 +1,12 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import JSON
 
 extension SupervisorCommands {
     func status() throws(ClusterError) -> Int32 {
-        try self.show("/v1/status") { json, style in
-            var view = StatusView(json, style)
+        try self.show(SupervisorAPI.status) { status, style in
+            var view = StatusView(status, style)
             view.hasPartitions = self.command.has("--partitions")
             view.choice = self.command.choice
             return view.text
@@ -13,18 +14,17 @@ extension SupervisorCommands {
     }
 
     func route() throws(ClusterError) -> Int32 {
-        try self.show("/v1/route") { RouteView(json: $0, style: $1).text }
+        try self.show(SupervisorAPI.routing) { RouteView($0, $1).text }
     }
 
     func switchRoute() throws(ClusterError) -> Int32 {
-        let body: JSONValue = [
-            "region": .string(self.command.positionals[0]),
-            "on": .bool(self.command.spec.name == "route on"),
-            "force": .bool(self.command.has("--force")),
-        ]
-        let json = try self.client.ask("POST", "/v1/route", body)
-        let text = RouteView(json: json, style: self.console.style).text
-        self.console.print(json, for: self.command, or: text)
+        let request = RouteSwitch {
+            ($0.region, $0.on) = (self.command.positionals[0], self.command.spec.name == "route on")
+            $0.force = self.command.has("--force")
+        }
+        let reply = try self.client.call(SupervisorAPI.switchRoute, request)
+        let text = RouteView(reply.value, self.console.style).text
+        self.console.print(reply.json, for: self.command, or: text)
         return ExitCode.done
     }
 }

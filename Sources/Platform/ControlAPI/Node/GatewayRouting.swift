@@ -14,7 +14,7 @@ extension GatewayAPI {
     )
 
     /// The routing controls, which `atoll gateway --routes` also takes.
-    public struct RoutingRequest: Message {
+    public struct RoutingRequest: Message, Equatable {
         public var off: [String] = []
         /// False suspends health checks while the cluster starts.
         @Omitted public var checks: Bool?
@@ -47,6 +47,8 @@ extension GatewayAPI {
             public var streak = 0
             public var on = false
             public var emptyRecord = false
+            /// Only from the supervisor: `joining` or `leaving` if that keeps the region off.
+            @IfPresent public var withheld: String??
             public init() {}
         }
 

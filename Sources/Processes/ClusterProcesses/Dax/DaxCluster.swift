@@ -1,6 +1,6 @@
 public import ClusterFiles
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// The processes of one DAX cluster, and what they said at the latest look.
 @MainLoop public final class DaxCluster {
@@ -30,8 +30,8 @@ public import JSON
 
     /// Who says that it is the primary; of two the later.
     public var primary: DaxProcess? {
-        self.nodes.filter { $0.status?["role"] == "primary" }.max {
-            $0.status?["term"]?.uint64 ?? 0 < $1.status?["term"]?.uint64 ?? 0
+        self.nodes.filter { $0.status?.role == "primary" }.max {
+            $0.status?.term ?? 0 < $1.status?.term ?? 0
         }
     }
 
@@ -41,11 +41,10 @@ public import JSON
             && node.primary == self.primary?.node.place
     }
 
-    public var json: JSONValue {
-        var json = self.plan.json
-        json["primary"] = self.primary.map { .string($0.name) } ?? .null
-        json["nodes"] = .array(self.nodes.map(\.json))
-        return json
+    public var status: DaxClusterStatus {
+        var status = self.plan.status
+        (status.primary, status.nodes) = (self.primary?.name, self.nodes.map(\.report))
+        return status
     }
 
     public var state: ClusterState.Cache {

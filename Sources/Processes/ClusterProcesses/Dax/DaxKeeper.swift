@@ -1,10 +1,11 @@
 public import ClusterFiles
 public import CommandKit
+public import ControlAPI
 import EventLoop
 public import FaultModel
 import Glibc
 import HTTPClient
-public import JSON
+import JSON
 import Primitives
 
 /// Keeps the nodes of all DAX clusters running as their plans say, unless a fault holds them.
@@ -170,9 +171,9 @@ import Primitives
                 (try? self.write(cluster.plan)) != nil
             else { continue }
             let results = await self.http.gather(
-                behind.map { .init("POST", "/_atoll/reload", port: $0.port, body: [:]) }
+                behind.map { DaxNodeAPI.reload.request(port: $0.port) }
             )
-            for (node, result) in zip(behind, results) where (try? result.get().status) == 200 {
+            for (node, result) in zip(behind, results) where result.okJSON != nil {
                 node.revision = max(node.revision, revision)
             }
         }
@@ -187,30 +188,20 @@ import Primitives
 
     // MARK: Looks
 
-    /// Asks nodes for a page, all at once; nil for those that are dead, frozen or silent.
-    public func ask(_ nodes: [DaxProcess], _ target: String) async -> [JSONValue?] {
-        let asked = nodes.indices.filter { nodes[$0].answers }
-        let results = await self.http.gather(
-            asked.map { .init("GET", target, port: nodes[$0].port, timeoutMilliseconds: 1_000) }
-        )
-        var answers = [JSONValue?](repeating: nil, count: nodes.count)
-        for (index, result) in zip(asked, results) { answers[index] = result.okJSON }
-        return answers
-    }
-
-    /// Has every node of these clusters say how it stands.
+    /// Polls the nodes of these clusters for their status.
     public func look(at clusters: [DaxCluster]) async {
-        let nodes = clusters.flatMap(\.nodes)
-        let pids = nodes.map(\.pid)
-        for (index, status) in await self.ask(nodes, "/_atoll/status").enumerated() {
-            nodes[index].hear(status, of: pids[index])
+        let nodes = clusters.flatMap(\.nodes).filter(\.answers)
+        let (route, pids) = (DaxNodeAPI.status, nodes.map(\.pid))
+        let requests = nodes.map { route.request(port: $0.port, timeoutMilliseconds: 1_000) }
+        for (index, result) in await self.http.gather(requests).enumerated() {
+            nodes[index].hear(route.response(result), of: pids[index])
         }
     }
 
-    /// The clusters of `GET /v1/dax`.
-    public func report() async -> [JSONValue] {
+    /// Polls all clusters, and returns their status.
+    public func status() async -> [DaxClusterStatus] {
         await self.look(at: self.clusters)
-        return self.clusters.map(\.json)
+        return self.clusters.map(\.status)
     }
 
     /// Waits until every node of these clusters that no fault holds follows their primary.

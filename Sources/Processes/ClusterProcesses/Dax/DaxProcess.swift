@@ -1,8 +1,8 @@
 public import ClusterFiles
 public import CommandKit
+public import ControlAPI
 public import EventLoop
 import Glibc
-public import JSON
 public import Primitives
 
 /// One DAX node's process as its keeper sees it.
@@ -13,7 +13,7 @@ public import Primitives
     /// Stopped in its tracks (SIGSTOP).
     public private(set) var isStopped = false
     /// What this process said at the latest look; nil when it did not answer.
-    public private(set) var status: JSONValue?
+    public private(set) var status: DaxNodeAPI.Status?
     /// How the last process ended, for people.
     public private(set) var lastExit: String?
     /// Ends that nobody asked for, and starts that failed.
@@ -36,7 +36,7 @@ public import Primitives
     /// Runs and is not stopped: it should answer.
     public var answers: Bool { self.child != nil && !self.isStopped && !self.isKilled }
     /// The place of the node that it follows, or its own.
-    public var primary: Int? { self.status?["primary"]?.int }
+    public var primary: Int? { self.status?.primary }
 
     public var state: String {
         guard self.child != nil, !self.isKilled else { return "dead" }
@@ -72,7 +72,7 @@ public import Primitives
     public func wake() { self.restsUntil = 0 }
 
     /// Takes the answer of the process `pid`, unless that has ended or was stopped since.
-    public func hear(_ status: JSONValue?, of pid: Int32?) {
+    public func hear(_ status: DaxNodeAPI.Status?, of pid: Int32?) {
         guard pid == self.pid, self.answers else { return }
         self.status = status
         self.hasAnswered = self.hasAnswered || status != nil
@@ -96,11 +96,10 @@ public import Primitives
         (self.isStopped, self.status) = (isStopped, nil)
     }
 
-    public var json: JSONValue {
-        self.node.json.adding([
-            "pid": self.pid.map { .integer($0) } ?? .null, "state": .string(self.state),
-            "restarts": .integer(self.failures),
-            "lastExit": self.lastExit.map { .string($0) } ?? .null, "status": self.status ?? .null,
-        ])
+    var report: DaxClusterStatus.Node {
+        var node = self.node.status
+        (node.pid, node.state, node.restarts) = (self.pid, self.state, self.failures)
+        (node.lastExit, node.status) = (self.lastExit, self.status)
+        return node
     }
 }

@@ -1,8 +1,8 @@
 import ClusterFiles
 public import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
-import JSON
 
 /// Takes a node out of the gateway's turn, so that it can stop without failing a request.
 @MainLoop public struct GatewayDrain {
@@ -24,8 +24,8 @@ import JSON
         let deadline = self.cluster.loop.now + Self.patience
         while self.cluster.loop.now < deadline {
             if let answer = await self.order(span) {
-                if answer["used"]?.bool == true { return false }
-                if answer["asked"]?.int == 0 { return true }
+                if answer.used { return false }
+                if answer.asked == 0 { return true }
             }
             await self.cluster.loop.sleep(milliseconds: 10)
         }
@@ -36,7 +36,7 @@ import JSON
     ///
     /// - Returns: whether the gateway finds it healthy.
     @discardableResult
-    public func end() async -> Bool { await self.order(0)?["health"]?.string == "healthy" }
+    public func end() async -> Bool { await self.order(0)?.health == "healthy" }
 
     /// The same, and waits a while for the gateway to find it so: the next one may be drained then.
     public func endWhenHealthy() async {
@@ -46,10 +46,8 @@ import JSON
         }
     }
 
-    private func order(_ span: UInt64) async -> JSONValue? {
-        let body: JSONValue = ["node": .string(self.node), "ms": .integer(span)]
-        let port = self.cluster.ports.gateway
-        return await self.cluster.http.send(.init("POST", "/_atoll/drain", port: port, body: body))
-            .okJSON
+    private func order(_ span: UInt64) async -> GatewayAPI.Drain? {
+        let request = NodeAPI.DrainRequest { ($0.node, $0.ms) = (self.node, span) }
+        return await self.cluster.http.call(GatewayAPI.drain, request, port: self.cluster.ports.gateway)
     }
 }

@@ -1,8 +1,8 @@
 public import CommandKit
+public import ControlAPI
 import EventLoop
 import Glibc
 import HTTPClient
-public import JSON
 public import Primitives
 
 /// Runs the gateway, and starts it again when it ends although nobody asked it to.
@@ -90,8 +90,7 @@ public import Primitives
     private func watchStart() async {
         let pid = self.pid
         while let pid, self.pid == pid, !self.isStopping {
-            let result = await self.http.send(.status(of: self.port))
-            if case .success(let answer) = result, answer.status == 200 {
+            if await self.poll() != nil {
                 guard self.pid == pid else { return }
                 self.condition = .ready
                 self.hasServed = true
@@ -107,9 +106,9 @@ public import Primitives
     /// Asks whether it still records: once it is dead, nobody can tell.
     private func watchHistory(of pid: Int32) async {
         while self.pid == pid, !self.isStopping {
-            if case .success(let answer) = await self.http.send(.status(of: self.port)) {
-                guard let history = answer.json?["history"], history != .null else { return }
-                if let failure = history["error"]?.string {
+            if let status = await self.poll() {
+                guard let history = status.history else { return }
+                if let failure = history.error {
                     self.historyFailure = failure
                     return self.tell(.historyEnded(failure))
                 }
@@ -178,36 +177,35 @@ public import Primitives
 
     // MARK: Telling
 
-    /// For `status`; a gateway that runs and says nothing is `silent`.
-    public func report() async -> JSONValue {
-        var json = self.json
-        guard self.condition == .ready else { return json }
-        if case .success(let answer) = await self.http.send(.status(of: self.port)) {
-            json["traces"] = answer.json?["traces"] ?? .null
-            return json
+    /// Returns the gateway's own status; nil if it does not respond.
+    public func poll() async -> GatewayAPI.Status? {
+        await self.http.call(GatewayAPI.status, port: self.port, timeoutMilliseconds: 1_000)
+    }
+
+    /// Polls the gateway; one that runs and does not respond is `silent`.
+    public func status() async -> ClusterStatus.Gateway {
+        var status = self.knownStatus
+        guard self.condition == .ready else { return status }
+        if let response = await self.poll() {
+            status.traces = .some(response.traces)
+            return status
         }
-        json = self.json
-        if self.condition == .ready { json["state"] = "silent" }
-        return json
+        status = self.knownStatus
+        if self.condition == .ready { status.state = "silent" }
+        return status
     }
 
-    /// What is known without asking it; times are relative, in milliseconds.
-    private var json: JSONValue {
+    private var knownStatus: ClusterStatus.Gateway {
         let now = self.loop.now
-        return [
-            "state": .string(self.condition.rawValue),
-            "pid": self.pid.map { .integer($0) } ?? .null, "port": .integer(self.port),
-            "restarts": .integer(self.restarts),
-            "lastEnd": self.lastEnd.map { end in
-                [
-                    "how": .string(end.how), "agoMs": .integer((now - end.at) / 1_000_000),
-                    "inARow": .integer(end.inARow),
-                ]
-            } ?? .null,
-            "nextStartMs": self.nextStart.map {
-                .integer(($0.at - min($0.at, now)) / 1_000_000)
-            } ?? .null,
-        ]
+        return ClusterStatus.Gateway { status in
+            (status.state, status.pid) = (self.condition.rawValue, self.pid)
+            (status.port, status.restarts) = (self.port, self.restarts)
+            status.lastEnd = self.lastEnd.map { end in
+                ClusterStatus.Exit {
+                    ($0.how, $0.agoMs, $0.inARow) = (end.how, (now - end.at) / 1_000_000, end.inARow)
+                }
+            }
+            status.nextStartMs = self.nextStart.map { ($0.at - min($0.at, now)) / 1_000_000 }
+        }
     }
-
 }

@@ -1,11 +1,12 @@
 import ClusterFiles
 import CommandKit
+public import ControlAPI
 import Dashboard
 import EventLoop
 import FaultModel
 import Glibc
 import HTTPClient
-public import JSON
+import JSON
 import Primitives
 import Topology
 
@@ -53,16 +54,15 @@ extension Processes {
                 arguments += ["--global-endpoint", routing]
             }
             if self.cluster.topology.routing != nil {
-                arguments += [
-                    "--routes", String(decoding: self.routes.orders.serialized(), as: UTF8.self),
-                ]
+                let json = JSONValue(encoding: self.routes.orders).serialized()
+                arguments += ["--routes", String(decoding: json, as: UTF8.self)]
             }
             // From its first moment on: a request must not slip through before.
             let faults = self.cluster.topology.presentRanks.filter {
                 self.plan.endpoint(of: $0) != .none
             }.map { self.endpointSettings(of: $0) }
             if !faults.isEmpty {
-                let json = JSONValue.array(faults).serialized()
+                let json = JSONValue(encoding: faults).serialized()
                 arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
             }
             arguments += self.cluster.options.localWords
@@ -78,18 +78,29 @@ extension Processes {
         }
     }
 
-    /// The body of the gateway's `POST /_atoll/endpoint`: all that is in force for a region.
-    public func endpointSettings(of region: Int) -> JSONValue {
+    /// The active faults of a region's endpoint.
+    public func endpointSettings(of region: Int) -> GatewayAPI.Endpoint {
         let effect = self.plan.endpoint(of: region)
-        return [
-            "region": .string(self.cluster.topology.regions[region].name),
-            "refuse": .bool(effect.refuses), "silent": .bool(effect.isSilent),
-            "deliversInFlight": .bool(effect.inFlight == .deliver),
-            "error": effect.error.map { .string($0) } ?? .null,
-            "rules": .array(effect.partial.map(\.json)),
-            "latencyUs": .integer(effect.latency / 1_000),
-            "emptyRecord": .bool(effect.hasEmptyRecord),
-        ]
+        let rules = effect.partial.map { rule in
+            GatewayAPI.ErrorRule {
+                ($0.error, $0.operations) = (GatewayAPI.ErrorName(rule.error), rule.operations)
+                ($0.table, $0.sharePpm) = (rule.table, UInt64(rule.perMillion))
+            }
+        }
+        return GatewayAPI.Endpoint {
+            $0.region = self.cluster.topology.regions[region].name
+            ($0.refuse, $0.silent) = (effect.refuses, effect.isSilent)
+            $0.deliversInFlight = effect.inFlight == .deliver
+            ($0.error, $0.rules) = (effect.error.map { GatewayAPI.ErrorName($0) }, rules)
+            ($0.latencyUs, $0.emptyRecord) = (effect.latency / 1_000, effect.hasEmptyRecord)
+        }
+    }
+
+    /// Makes a region's endpoint refuse connections, in place of its faults.
+    public func closeEndpoint(of region: String, timeoutMilliseconds timeout: UInt64 = 2_000) async {
+        let request = GatewayAPI.Endpoint { ($0.region, $0.refuse) = (region, true) }
+        let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
+        _ = await http.call(GatewayAPI.setEndpoint, request, port: port, timeoutMilliseconds: timeout)
     }
 
     private func tell(_ event: GatewayKeeper.Event) {

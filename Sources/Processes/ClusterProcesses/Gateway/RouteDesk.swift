@@ -1,10 +1,10 @@
 import ClusterFiles
 public import CommandKit
-import ControlAPI
-public import ControlServer
+public import ControlAPI
+import ControlServer
 public import DNSFailover
 import HTTPClient
-public import JSON
+import JSON
 import Topology
 
 /// Owns the routing controls, which outlast a gateway and a start, and speaks for the global
@@ -25,7 +25,7 @@ import Topology
     public private(set) var controls: RoutingControls
     private var checks = false
     /// The orders that the gateway has confirmed; nil while nobody knows which it has.
-    private var told: JSONValue?
+    private var told: GatewayAPI.RoutingRequest?
     /// Orders must reach the gateway in their order.
     private let turn = Turnstile()
 
@@ -41,14 +41,14 @@ import Topology
         self.cluster.topology.routing == nil ? [] : self.cluster.regionNames
     }
 
-    /// The body of the gateway's `POST /_atoll/route`.
-    public var orders: JSONValue {
+    /// The routing controls that the gateway should have.
+    public var orders: GatewayAPI.RoutingRequest {
         let withheld = self.withheld.keys.sorted()
         // With all off the router would choose among all, also those that are withheld.
         let isLastResort =
             self.fit.count < self.regions.count && !self.fit.contains(where: self.controls.isOn)
         let off = withheld + (isLastResort ? [] : self.controls.off)
-        return ["off": .array(off.map { .string($0) }), "checks": .bool(self.checks)]
+        return .init { ($0.off, $0.checks) = (off, self.checks) }
     }
 
     /// Whether the gateway may go by other orders.
@@ -90,7 +90,7 @@ import Topology
 
     /// Sets all or none; returns how the endpoint stands then.
     public func set(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
-        async throws(Refusal) -> JSONValue
+        async throws(Refusal) -> GatewayAPI.Routing
     {
         guard !self.regions.isEmpty else { throw .noEndpoint }
         let before = self.controls
@@ -116,74 +116,67 @@ import Topology
     }
 
     /// Nil without a global endpoint, or without an answer.
-    public func status(withinMilliseconds patience: UInt64 = 2_000) async -> JSONValue? {
-        self.regions.isEmpty ? nil : await self.ask("GET", nil, patience)
+    public func routing(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
+        self.regions.isEmpty ? nil : await self.call(GatewayAPI.routing, NoParameters(), timeout)
     }
 
-    private func tellGateway() async -> JSONValue? {
+    private func tellGateway() async -> GatewayAPI.Routing? {
         await self.turn.enter()
         defer { self.turn.leave() }
         let orders = self.orders
         self.told = nil
-        let status = await self.ask("POST", orders, 2_000)
+        let status = await self.call(GatewayAPI.setRouting, orders, 2_000)
         if status != nil { self.told = orders }
         return status
     }
 
-    private func ask(_ method: String, _ body: JSONValue?, _ patience: UInt64) async -> JSONValue? {
-        let port = self.cluster.ports.gateway
-        let result = await self.cluster.http.send(
-            .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: patience)
-        )
-        guard var json = result.okJSON else { return nil }
+    /// Calls the gateway, and adds to its response why regions are withheld.
+    private func call<Request>(
+        _ route: Route<Request, GatewayAPI.Routing>,
+        _ request: Request,
+        _ timeout: UInt64
+    ) async -> GatewayAPI.Routing? {
+        let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
+        guard var routing = await http.call(route, request, port: port, timeoutMilliseconds: timeout)
+        else { return nil }
         let withheld = self.withheld
-        let regions = json.list("regions").map { region in
-            let reason = withheld[region["region"]?.string ?? ""]
-            return region.adding(["withheld": reason.map { .string($0) } ?? .null])
+        for (index, region) in routing.regions.enumerated() {
+            routing.regions[index].withheld = .some(withheld[region.region])
         }
-        json["regions"] = .array(regions)
-        return json
+        return routing
     }
 
     // MARK: The control API
 
-    public func report() async -> ControlAnswer {
-        if let status = await self.status() { return ControlAnswer(200, status) }
-        return self.answer(self.regions.isEmpty ? .noEndpoint : .gatewaySilent)
+    public func report() async throws(APIError) -> GatewayAPI.Routing {
+        if let routing = await self.routing() { return routing }
+        throw self.regions.isEmpty ? .noGlobalEndpoint : Self.gatewaySilent
     }
 
-    /// `{"region", "on", "force"}`.
-    public func change(_ body: JSONValue) async -> ControlAnswer {
-        guard let region = body["region"]?.string, let isOn = body["on"]?.bool else {
-            return .error(400, "the body must be {\"region\", \"on\"}")
-        }
+    public func change(_ request: RouteSwitch) async throws(APIError) -> GatewayAPI.Routing {
         do throws(Refusal) {
-            let isForced = body["force"]?.bool ?? false
-            return ControlAnswer(200, try await self.set([(region, isOn)], overridesRule: isForced))
+            return try await self.set([(request.region, request.on)], overridesRule: request.force)
         } catch {
-            return self.answer(error)
+            switch error {
+            case .noEndpoint: throw .noGlobalEndpoint
+            case .gatewaySilent: throw Self.gatewaySilent
+            case .control(.unknownRegion(let name)):
+                try self.cluster.check(regions: [name])
+                throw APIError(400, "there is no region \(name)")
+            case .control(.noneWouldBeOn):
+                throw APIError(
+                    409,
+                    "at least one region must stay on, not counting regions that are joining or "
+                        + "leaving",
+                    hint: "Switch another one on first: atoll route on REGION; or add --force."
+                )
+            }
         }
     }
 
-    private func answer(_ refusal: Refusal) -> ControlAnswer {
-        switch refusal {
-        case .noEndpoint: ControlAnswer(409, APIError.noGlobalEndpoint.json)
-        case .control(.unknownRegion(let name)):
-            self.cluster.unknown([name]) ?? .error(400, "there is no region \(name)")
-        case .control(.noneWouldBeOn):
-            .error(
-                409,
-                "at least one region must stay on, not counting regions that are joining or "
-                    + "leaving",
-                hint: "Switch another one on first: atoll route on REGION; or add --force."
-            )
-        case .gatewaySilent:
-            .error(
-                503,
-                "the gateway does not respond",
-                hint: "Routing controls are saved and apply when the gateway is back. See: atoll "
-                    + "status"
-            )
-        }
-    }
+    private static let gatewaySilent = APIError(
+        503,
+        "the gateway does not respond",
+        hint: "Routing controls are saved and apply when the gateway is back. See: atoll status"
+    )
 }

@@ -88,27 +88,23 @@ public import Primitives
     @discardableResult
     public func tell(_ deed: AgentOrder.Deed? = nil) async -> String? {
         self.sequence += 1
-        var order = AgentOrder(
-            from: self.desk.name,
-            shape: self.desk.shape,
-            sequence: self.sequence
-        )
-        (order.wish, order.deed) = (self.wish, deed)
-        if self.report?.keysAt ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
+        var order = AgentOrder {
+            ($0.supervisor, $0.shape, $0.sequence) = (self.desk.name, self.desk.shape, self.sequence)
+            ($0.wish, $0.deed) = (self.wish, deed)
+        }
+        if self.report?.keysAtNs ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
         let isSlow = deed == .erase || deed == .forget
         let patience = self.roundTrip == nil ? Self.firstMilliseconds : Self.patienceMilliseconds
         let result = await self.desk.http.send(
-            HTTPClient.Request(
-                "POST",
-                AgentOrder.path,
-                port: self.port,
-                body: order.json,
+            AgentAPI.order.request(
+order,
+port: self.port,
                 timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
             )
         )
         let answer = try? result.get()
-        let json = answer?.json
-        let (report, error) = (json.flatMap(AgentReport.init), json?["error"]?.string)
+        let report = AgentReport(response: answer?.json)
+        let error = (try? answer?.json?.decoded(as: APIError.Body.self))?.error
         let contact = report == nil ? Self.contact(by: result, error) : .heard
         // What was overtaken tells of the past.
         if order.sequence > self.answered { self.take(contact, answer, report, of: order.sequence) }
@@ -144,13 +140,13 @@ public import Primitives
             // This machine's time of day when the answer came, at most; and by how much less.
             let wall = TimeText.now - (now - arrivedAt)
             let doubt = self.desk.loop.now - now
-            self.clock.take(report.clock, own: arrivedAt, roundTrip: trip, now: now)
-            self.wall.take(report.wall, own: wall, roundTrip: trip + doubt, now: now)
+            self.clock.take(report.clockNs, own: arrivedAt, roundTrip: trip, now: now)
+            self.wall.take(report.wallNs, own: wall, roundTrip: trip + doubt, now: now)
             self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
         }
         // Its node may have missed what is in force, or forgotten it.
         let isBehind =
-            former != .heard || self.report?.process != before?.process
+            former != .heard || self.report?.nodeProcess != before?.nodeProcess
             || self.report?.healings != before?.healings
         self.desk.follow(self, formerly: former, isBehind: isBehind)
     }

@@ -201,13 +201,11 @@ import Topology
     /// Takes those that another supervisor has left with an agent.
     func learnKeys() async {
         let link = self.links.first {
-            $0.contact == .heard && $0.report?.keysAt ?? 0 > self.keys.savedAt
+            $0.contact == .heard && $0.report?.keysAtNs ?? 0 > self.keys.savedAt
         }
-        guard let link else { return }
-        let result = await self.http.send(.init("GET", SavedKeys.path, port: link.port))
-        guard let json = try? result.get().json, SavedKeys(json).savedAt > self.keys.savedAt else {
-            return
-        }
-        self.onNewerKeys(SavedKeys(json))
+        guard let link, let keys = await self.http.call(AgentAPI.keys, port: link.port),
+            keys.savedAt > self.keys.savedAt
+        else { return }
+        self.onNewerKeys(keys)
     }
 }

@@ -1,43 +1,35 @@
-import ControlAPI
+public import ControlAPI
 public import Dashboard
 import EventLoop
-public import JSON
 
 /// What is known of the hosts, and of their clocks.
 extension HostDesk {
     /// An entry a host, in the order of the topology.
-    public func report(_ nodes: [NodeProcess]) -> JSONValue {
+    public func status(_ nodes: [NodeProcess]) -> [HostStatus] {
         let now = self.loop.now
-        return .array(
-            self.hosts.map { host in
-                let links = self.links.filter { $0.host == host }
-                let trips = links.filter { $0.contact == .heard }.compactMap(\.roundTrip)
-                let agents = links.map { link -> JSONValue in
-                    [
-                        "node": .string(nodes[link.node].name), "port": .integer(link.port),
-                        "trouble": link.trouble.map { .string($0) } ?? .null,
-                        "heardAgoMs": link.heardAt.map { .integer((now - $0) / 1_000_000) }
-                            ?? .null,
-                    ]
+        return self.hosts.map { host in
+            let (links, clock) = (self.links.filter { $0.host == host }, self.timeOfDay(on: host))
+            let trip = links.filter { $0.contact == .heard }.compactMap(\.roundTrip).min()
+            let agents = links.map { link in
+                let silence = link.heardAt.map { (now - $0) / 1_000_000 }
+                return HostStatus.Agent {
+                    ($0.node, $0.port) = (nodes[link.node].name, link.port)
+                    ($0.trouble, $0.heardAgoMs) = (link.trouble, silence)
                 }
-                let json: JSONValue = [
-                    "host": .string(host), "agents": .array(agents),
-                    "roundTripUs": trips.min().map { .integer($0 / 1_000) } ?? .null,
-                ]
-                return json.adding(ClockOffset.json(self.timeOfDay(on: host)))
             }
-        )
+            return HostStatus {
+                ($0.host, $0.agents, $0.roundTripUs) = (host, agents, trip.map { $0 / 1_000 })
+                ($0.clockOffsetNs, $0.clockErrorNs) = (clock?.nanoseconds, clock?.error)
+            }
+        }
     }
 
-    /// Gives each entry of a lag report what its figures may be too long by.
-    ///
-    /// A lag is the destination's clock at the arrival minus the source's at the commit.
-    public func addClocks(to entries: [JSONValue], _ nodes: [NodeProcess]) -> [JSONValue] {
-        entries.map { entry in
-            let source = self.clock(of: entry["source"]?.string, nodes)
-            let target = self.clock(of: entry["destination"]?.string, nodes)
-            return entry.adding(ClockOffset.json(target.flatMap { own in source.map { own - $0 } }))
-        }
+    /// How far the destination's clock is ahead of the source's, which inflates a measured lag.
+    public func clockOffset(from source: String, to destination: String, _ nodes: [NodeProcess])
+        -> ClockOffset?
+    {
+        guard let source = self.clock(of: source, nodes) else { return nil }
+        return self.clock(of: destination, nodes).map { $0 - source }
     }
 
     /// For a moment of this film.
@@ -58,21 +50,13 @@ extension HostDesk {
     }
 
     /// What holds the clocks of all its nodes.
-    private func clock(of region: String?, _ nodes: [NodeProcess]) -> ClockOffset? {
+    private func clock(of region: String, _ nodes: [NodeProcess]) -> ClockOffset? {
         let own = self.links.filter { nodes[$0.node].region == region }
         return ClockOffset(spanning: own.compactMap { $0.clock.offset(now: self.loop.now) })
     }
 }
 
 extension ClockOffset {
-    /// Two members, which are null while it is not known.
-    fileprivate static func json(_ offset: ClockOffset?) -> JSONValue {
-        [
-            "clockOffsetNs": offset.map { .integer($0.nanoseconds) } ?? .null,
-            "clockErrorNs": offset.map { .integer($0.error) } ?? .null,
-        ]
-    }
-
     /// What rounding loses is within the error.
     fileprivate var filmed: Moment.Clocks.Offset {
         .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
@@ -81,26 +65,9 @@ extension ClockOffset {
 }
 
 extension NodeProcess {
-    /// The members of nodes' pages that are instants of their monotonic clocks.
-    private static let instants: Set = ["oldestNs", "firstNs", "lastNs", "readsNs"]
-
-    /// A page of this node, with its instants on the supervisor's clock.
-    public func onOwnClock(_ page: JSONValue?) -> JSONValue? {
-        guard let page, let ahead = self.agent?.clock.offset(now: 0)?.nanoseconds else {
-            return page
-        }
-        func moved(_ value: JSONValue, isInstant: Bool) -> JSONValue {
-            if let members = value.members {
-                return .object(
-                    members.map {
-                        .init($0.name, moved($0.value, isInstant: Self.instants.contains($0.name)))
-                    }
-                )
-            }
-            if let all = value.array { return .array(all.map { moved($0, isInstant: isInstant) }) }
-            guard isInstant, let instant = value.uint64 else { return value }
-            return .integer(UInt64(clamping: Int128(instant) - Int128(ahead)))
-        }
-        return moved(page, isInstant: false)
+    /// Converts an instant on this node's monotonic clock to the supervisor's.
+    public func onOwnClock(_ instant: UInt64) -> UInt64 {
+        let ahead = self.agent?.clock.offset(now: 0)?.nanoseconds ?? 0
+        return UInt64(clamping: Int128(instant) - Int128(ahead))
     }
 }

@@ -1,5 +1,6 @@
 import ClusterFiles
 public import CommandKit
+import ControlAPI
 import HTTP
 import HTTPClient
 import JSON
@@ -33,7 +34,7 @@ import JSON
     public func tell(_ nodes: [NodeProcess]) async {
         let revision = self.cluster.revision
         let told = nodes.filter { $0.answers && $0.revision < revision }
-        for (node, hasRead) in zip(told, await self.order(told.map(\.port))) where hasRead {
+        for (node, hasRead) in zip(told, await self.order(NodeAPI.reload, told.map(\.port))) where hasRead {
             node.revision = max(node.revision, revision)
         }
     }
@@ -43,7 +44,7 @@ import JSON
         // The orders first: a region that they do not name is routed to as soon as it is known.
         await self.processes.routes.catchUp()
         guard !self.processes.routes.isBehind, self.gatewayRevision < revision,
-            await self.order([self.cluster.ports.gateway]) == [true]
+            await self.order(GatewayAPI.reload, [self.cluster.ports.gateway]) == [true]
         else { return }
         self.gatewayRevision = max(self.gatewayRevision, revision)
     }
@@ -63,13 +64,11 @@ import JSON
         }
     }
 
-    private func order(_ ports: [UInt16]) async -> [Bool] {
+    private func order<Response>(_ reload: Route<NoParameters, Response>, _ ports: [UInt16]) async -> [Bool] {
         guard !ports.isEmpty, (try? self.cluster.store.prepareFiles()) != nil else {
             return ports.map { _ in false }
         }
-        let requests = ports.map {
-            HTTPClient.Request("POST", "/_atoll/reload", port: $0, body: [:])
-        }
-        return await self.cluster.http.gather(requests).map { (try? $0.get().status) == 200 }
+        let requests = ports.map { reload.request(port: $0) }
+        return await self.cluster.http.gather(requests).map { $0.okJSON != nil }
     }
 }

@@ -132,13 +132,13 @@ public import Topology
 
     /// Takes its agent's word; nil when there is no agent any more.
     public func follow(_ report: AgentReport?, at now: UInt64) {
-        let process = report?.process
+        let process = report?.nodeProcess
         if process?.id != self.farProcess?.id {
             if self.farProcess != nil {
                 self.endedAt = now
-            } else if let report, let resumedAt = report.resumedAt, self.endedAt == nil {
+            } else if let report, let resumedAt = report.resumedAtNs, self.endedAt == nil {
                 // Before anybody was attached.
-                self.endedAt = now - min(now, report.clock - min(report.clock, resumedAt))
+                self.endedAt = now - min(now, report.clockNs - min(report.clockNs, resumedAt))
             }
             self.condition = .dead
             if process != nil { self.begin(at: now) }
@@ -151,7 +151,7 @@ public import Topology
     }
 
     /// The state to report; a node whose agent is unreachable counts as running and silent.
-    public func state(report: JSONValue?) -> NodeState {
+    public func state(report: NodeAPI.Status?) -> NodeState {
         var state = NodeState(phase: self.condition.rawValue, report: report)
         state.isRunning = self.pid != nil || self.isOutOfReach
         state.isFrozen = self.isStopped && !self.isOutOfReach

@@ -107,11 +107,13 @@ extension Processes {
     /// Marks the starting nodes that have become ready.
     public func refreshReadiness() async {
         let starting = self.nodes.filter { $0.condition == .starting && $0.answers }
-        let answers = await self.cluster.http.gather(starting.map { .status(of: $0.port) })
-        for (node, answer) in zip(starting, answers) {
-            guard case .success(let answer) = answer, node.condition == .starting else { continue }
-            node.stall = NodeState.stall(answer.json)
-            guard answer.json?["ready"]?.bool == true, node.stall == nil else { continue }
+        let results = await self.cluster.http.gather(
+            starting.map { NodeAPI.status.request(port: $0.port, timeoutMilliseconds: 1_000) }
+        )
+        for (node, result) in zip(starting, results) where node.condition == .starting {
+            guard let status = NodeAPI.status.response(result) else { continue }
+            node.stall = status.diskError
+            guard status.ready, node.stall == nil else { continue }
             node.condition = .ready
             node.isEmpty = false
             self.starts.note([node.name])
@@ -153,8 +155,8 @@ extension Processes {
     public func liveness(of nodes: [Int]) async -> [HTTPResult] {
         await self.cluster.http.gather(
             nodes.map { self.nodes[$0] }.map {
-                .status(
-                    of: $0.port,
+                NodeAPI.status.request(
+                    port: $0.port,
                     timeoutMilliseconds: Self.probeTimeout(forSilence: $0.isStopped)
                 )
             }

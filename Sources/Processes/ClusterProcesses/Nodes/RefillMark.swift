@@ -1,4 +1,5 @@
-public import ClusterReports
+import ClusterReports
+public import ControlAPI
 
 /// How far a node has been refilled since its disk was lost.
 ///

@@ -1,9 +1,8 @@
 import ClusterProcesses
 import CommandKit
-import ControlServer
+import ControlAPI
 import Dashboard
 import EventLoop
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -27,19 +26,14 @@ import Topology
 
     init(of editor: MembershipEditor) { self.editor = editor }
 
-    /// Null when nothing was changed since the start.
-    var json: JSONValue { self.change?.json ?? .null }
+    /// Nil if nothing has been changed since the start.
+    var latest: ChangeStatus? { self.change?.status }
 
-    /// The answer to `GET /v1/change`; without an id of the latest.
-    func answer(id: String?) -> ControlAnswer {
-        guard let id else { return ControlAnswer(200, self.json) }
-        guard let change = self.changes.first(where: { "\($0.id)" == id }) else {
-            return .error(
-                404,
-                "unknown change \(id): the cluster may have restarted since it began"
-            )
-        }
-        return ControlAnswer(200, change.json)
+    /// Returns the change with an ID, or else the latest.
+    func status(of id: String?) throws(APIError) -> ChangeStatus? {
+        guard let id else { return self.latest }
+        if let change = self.changes.first(where: { "\($0.id)" == id }) { return change.status }
+        throw APIError(404, "unknown change \(id): the cluster may have restarted since it began")
     }
 
     /// The title of the change that is under way.
@@ -49,31 +43,32 @@ import Topology
     func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holding : 0 }
 
     /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
-    func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
+    func submit(_ spec: ChangeSpec, isTrial: Bool) async throws(APIError) -> ChangePlan {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
-            return .error(
+            throw APIError(
                 409,
                 "the cluster is starting or stopping",
                 hint: "Try again when it is ready: atoll status"
             )
         }
+        var plan: ChangePlan
         do throws(ClusterError) {
-            let request = try ChangeRequest(body, self.cluster.options)
+            let request = try ChangeRequest(spec, self.cluster.options)
             await self.cluster.changeTurn.enter()
             defer { self.cluster.changeTurn.leave() }
             let trial = await ChangeTrial(request, in: self.telemetry)
-            var json = trial.json
+            plan = trial.report
             if !isTrial {
                 // Before any refusal, which may not hold any more once that is over.
                 if !trial.plan.differences.isEmpty { try self.checkIsFree(for: request) }
                 if trial.plan.refusals.isEmpty { try await self.begin(request, trial) }
             }
-            let isFollowed = self.underWay != nil && trial.plan.refusals.isEmpty
-            json["change"] = isFollowed ? self.json : .null
-            return ControlAnswer(isTrial || trial.plan.refusals.isEmpty ? 200 : 409, json)
+            if self.underWay != nil, plan.refusals.isEmpty { plan.change = self.latest }
         } catch {
-            return .error(409, error.message, hint: error.hint)
+            throw APIError(409, error.message, hint: error.hint)
         }
+        guard !isTrial, let refusal = plan.refusals.first else { return plan }
+        throw APIError(409, refusal.reason, details: plan)
     }
 
     /// A change that is under way takes in only what frees it, or calls a newcomer back.

@@ -1,20 +1,19 @@
 import ClusterProcesses
 import CommandKit
-import JSON
+import ControlAPI
 import Telemetry
 import Topology
 
-/// What somebody wants changed about a cluster that runs: the body of `POST /v1/change` and of
-/// `POST /v1/plan`.
+/// A validated ``ChangeSpec``.
 enum ChangeRequest {
     case add(count: Int, region: String, zone: String?)
     case remove(node: String, isReplaced: Bool)
     case file(Topology, text: [UInt8], TopologyPlan.NodeScope, givesReplicas: Bool)
 
     /// What the cluster was started with goes over what a file says.
-    init(_ json: JSONValue, _ options: SupervisorOptions) throws(ClusterError) {
-        func text(_ name: String) throws(ClusterError) -> String {
-            guard let text = json[name]?.string else {
+    init(_ spec: ChangeSpec, _ options: SupervisorOptions) throws(ClusterError) {
+        func text(_ value: String?, _ name: String) throws(ClusterError) -> String {
+            guard let text = value else {
                 throw ClusterError(
                     "the request body requires \"\(name)\"",
                     hint: "See docs/how-to/resize-and-upgrade.md."
@@ -22,14 +21,14 @@ enum ChangeRequest {
             }
             return text
         }
-        switch try text("kind") {
+        switch try text(spec.kind, "kind") {
         case "add":
-            let count = json["count"]?.int ?? 1
-            self = .add(count: count, region: try text("region"), zone: json["zone"]?.string)
-        case "remove": self = .remove(node: try text("node"), isReplaced: false)
-        case "replace": self = .remove(node: try text("node"), isReplaced: true)
+            let region = try text(spec.region, "region")
+            self = .add(count: spec.count ?? 1, region: region, zone: spec.zone)
+        case "remove": self = .remove(node: try text(spec.node, "node"), isReplaced: false)
+        case "replace": self = .remove(node: try text(spec.node, "node"), isReplaced: true)
         case "file":
-            let (bytes, path) = (Array(try text("text").utf8), try text("path"))
+            let (bytes, path) = (Array(try text(spec.text, "text").utf8), try text(spec.path, "path"))
             var wish: Topology
             do throws(TopologyError) {
                 wish = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
@@ -41,7 +40,7 @@ enum ChangeRequest {
             }
             if let delay = options.replication { wish = wish.replicating(after: delay) }
             wish = wish.scaled(by: options.time).immediate(if: options.isImmediate)
-            self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
+            self = .file(wish, text: bytes, .all, givesReplicas: spec.replicas ?? true)
         case let kind:
             throw ClusterError(
                 "unknown kind of change: \(kind)",

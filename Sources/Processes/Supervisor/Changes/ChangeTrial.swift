@@ -1,7 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import JSON
+import ControlAPI
 import Telemetry
 import Topology
 
@@ -135,27 +135,15 @@ import Topology
         }
     }
 
-    var json: JSONValue {
-        [
-            "differences": .array(self.plan.differences.map(\.json)),
-            "moves": .array(self.accounts.map(\.json)),
-            "refusals": .array(
-                self.plan.refusals.map {
-                    [
-                        "reason": .string($0.reason),
-                        "wayOut": .string($0.wayOut(file: self.file.path)),
-                    ]
-                }
-            ),
-        ]
-    }
-}
-
-extension TopologyPlan.Difference {
-    var json: JSONValue {
-        [
-            "what": .string(self.subject), "now": .string(self.now),
-            "wished": .string(self.wished), "steps": .string(self.steps),
-        ]
+    var report: ChangePlan {
+        ChangePlan { plan in
+            plan.differences = self.plan.differences.map { row in
+                .init { ($0.what, $0.now, $0.wished, $0.steps) = (row.subject, row.now, row.wished, row.steps) }
+            }
+            plan.moves = self.accounts.map(\.moves)
+            plan.refusals = self.plan.refusals.map { row in
+                .init { ($0.reason, $0.wayOut) = (row.reason, row.wayOut(file: self.file.path)) }
+            }
+        }
     }
 }

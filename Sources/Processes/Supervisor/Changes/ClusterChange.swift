@@ -5,7 +5,6 @@ import ControlAPI
 import Dashboard
 import EventLoop
 import Faults
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -52,7 +51,7 @@ import Topology
     private let beganAt: UInt64
     private var endedAt: UInt64?
     /// The nodes of the regions in which replicas moved, as they were at the end.
-    private var lastNodes: JSONValue?
+    private var lastNodes: [ChangeStatus.Node]?
 
     private static let intervalMilliseconds: UInt64 = 100
     private static let obstaclePatience: Nanoseconds = .seconds(3)
@@ -142,48 +141,39 @@ import Topology
         self.endedAt = self.cluster.loop.now
         let isProved = measurements.allSatisfy(\.ok)
         self.state = !self.failures.isEmpty ? .failed : isProved ? .done : .unproved
-        let text =
-            "\(self.title): "
-            + ChangeView(json: self.json, style: TextStyle(isColored: false)).outcome
+        let text = "\(self.title): " + self.status.outcome(TextStyle(isColored: false))
         self.cluster.note(text, .node)
         await self.processes.remark("note", text)
     }
 
     // MARK: Telling
 
-    var json: JSONValue {
-        let elapsed = (self.endedAt ?? self.cluster.loop.now) - self.beganAt
-        return [
-            "id": .integer(self.id), "title": .string(self.title),
-            "state": .string(self.state.rawValue), "resumed": .bool(self.isResumed),
-            "elapsedMs": .integer(elapsed / 1_000_000),
-            "progress": .array(self.round.progress.map { .string($0) }),
-            "waitsFor": .array(self.obstacles.map { .string($0) }),
-            "failures": .array(self.failures.map { .string($0) }),
-            "calledBack": .array(self.calledBack.map { .string($0) }),
-            "moves": .array(self.accounts.map(\.json)), "nodes": self.lastNodes ?? self.nodes,
-            "proof": .array(self.proof.map(JSONValue.init(encoding:))),
-        ]
+    var status: ChangeStatus {
+        ChangeStatus {
+            ($0.id, $0.title, $0.state) = (self.id, self.title, self.state.rawValue)
+            $0.elapsedMs = ((self.endedAt ?? self.cluster.loop.now) - self.beganAt) / 1_000_000
+            ($0.progress, $0.waitsFor) = (self.round.progress, self.obstacles)
+            ($0.resumed, $0.failures, $0.calledBack) = (self.isResumed, self.failures, self.calledBack)
+            ($0.moves, $0.proof) = (self.accounts.map(\.moves), self.proof)
+            $0.nodes = self.lastNodes ?? self.nodes
+        }
     }
 
-    private var nodes: JSONValue {
-        let rows = self.accounts.flatMap { account in
+    private var nodes: [ChangeStatus.Node] {
+        self.accounts.flatMap { account in
             self.processes.nodes.filter { node in
                 let wasThere =
                     node.index < self.former.nodes.count && !self.former.nodes[node.index].isGone
                 return node.region == account.region && (wasThere || !node.isGone)
-            }.map { node -> JSONValue in
-                let leads = node.isGone ? nil : account.last.leads(of: node.index)
-                let replicas = account.last.member(node.index)?.replicas
-                return [
-                    "name": .string(self.cluster.charter.nodes[node.index].name),
-                    "standing": .string(self.cluster.standing(of: node).rawValue),
-                    "before": account.replicasBefore(of: node.index).map { .integer($0) } ?? .null,
-                    "replicas": node.isGone ? .null : replicas.map { .integer($0) } ?? .null,
-                    "leads": leads.map { .integer($0) } ?? .null,
-                ]
+            }.map { node in
+                ChangeStatus.Node {
+                    $0.name = self.cluster.charter.nodes[node.index].name
+                    $0.standing = self.cluster.standing(of: node).rawValue
+                    $0.before = account.replicasBefore(of: node.index)
+                    $0.replicas = node.isGone ? nil : account.last.member(node.index)?.replicas
+                    $0.leads = node.isGone ? nil : account.last.leads(of: node.index)
+                }
             }
         }
-        return .array(rows)
     }
 }

@@ -1,9 +1,9 @@
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import Dashboard
 import EventLoop
 import HTTP
-import JSON
 import Placement
 import Primitives
 import Topology
@@ -92,7 +92,7 @@ import Topology
         let isDrained = report.member(node.index)?.phase == "drained"
         self.drainedAt[node.index] = isDrained ? self.drainedAt[node.index] ?? now : nil
         guard let since = self.drainedAt[node.index] else { return false }
-        return !node.answers || report.answers[node.index]?["mayStop"]?.bool == true
+        return !node.answers || report.answers[node.index]?.mayStop == true
             || now - since > Self.stopPatience
     }
 

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import Dashboard
 import Faults
 import HTTPClient
@@ -160,10 +161,7 @@ import Topology
     private func dismiss(_ region: String) async throws(ClusterError) {
         guard let rank = self.cluster.charter.rank(of: region) else { return }
         // Nobody must make a table there between the last look and its end.
-        let refusal: JSONValue = ["region": .string(region), "refuse": true]
-        _ = await self.cluster.http.send(
-            .init("POST", "/_atoll/endpoint", port: self.cluster.ports.gateway, body: refusal)
-        )
+        await self.processes.closeEndpoint(of: region)
         if await self.tables(binding: region).isEmpty {
             try await self.editor.dismiss(self.processes.members.filter { $0.region == region }) {
                 charter in

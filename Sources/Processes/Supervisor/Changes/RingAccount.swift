@@ -1,4 +1,4 @@
-import JSON
+import ControlAPI
 import Placement
 import Topology
 
@@ -11,7 +11,7 @@ struct RingAccount {
     private let ring: HashRing
     private(set) var expected: RingChange
     /// By process, since each counts from its own start.
-    private var received: [Int: UInt64] = [:]
+    private var received: [Int32: UInt64] = [:]
 
     /// `report` has the groups, and `charter` is that of before the change.
     init(_ region: String, _ report: RingReport, _ charter: Charter) {
@@ -45,12 +45,8 @@ struct RingAccount {
         self.received.merge(Self.received(report)) { $1 }
     }
 
-    private static func received(_ report: RingReport) -> [Int: UInt64] {
-        var bytes: [Int: UInt64] = [:]
-        for answer in report.answers.values {
-            if let pid = answer["pid"]?.int { bytes[pid] = answer["bytesReceived"]?.uint64 }
-        }
-        return bytes
+    private static func received(_ report: RingReport) -> [Int32: UInt64] {
+        Dictionary(report.answers.values.map { ($0.pid, $0.bytesReceived) }) { $1 }
     }
 
     var moved: Int { max(0, self.last.movesDone - self.first.movesDone) }
@@ -63,13 +59,12 @@ struct RingAccount {
 
     func replicasBefore(of node: Int) -> Int? { self.first.member(node)?.replicas }
 
-    var json: JSONValue {
-        [
-            "region": .string(self.region), "replicas": .integer(self.expected.replicas),
-            "byRing": .integer(self.expected.moves), "ideal": .integer(self.expected.ideal),
-            "moved": .integer(self.moved), "left": .integer(self.last.movesLeft),
-            "undone": .integer(max(0, self.last.movesUndone - self.first.movesUndone)),
-            "bytes": .integer(self.bytes),
-        ]
+    var moves: ChangeStatus.Moves {
+        ChangeStatus.Moves {
+            ($0.region, $0.replicas) = (self.region, self.expected.replicas)
+            ($0.byRing, $0.ideal) = (self.expected.moves, self.expected.ideal)
+            ($0.moved, $0.left, $0.bytes) = (self.moved, self.last.movesLeft, self.bytes)
+            $0.undone = max(0, self.last.movesUndone - self.first.movesUndone)
+        }
     }
 }

@@ -1,84 +1,62 @@
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import HTTPClient
-import JSON
 import Placement
 import Primitives
 
-/// What the nodes of one region say of its ring (`GET /_atoll/ring`).
+/// What the nodes of one region say of its ring .
 struct RingReport {
-    /// One node as the region's catalog has it.
-    struct Member {
-        var phase: String
-        var replicas: Int
-        /// In the catalog.
-        var votes: Bool
-    }
-
     /// What each node that answered said of itself, by id.
-    let answers: [Int: JSONValue]
-    /// The answer with the latest catalog; nil when nobody has one.
-    private let latest: JSONValue?
+    let answers: [Int: NodeAPI.Ring]
+    /// The answer with the latest catalog.
+    private let latest: NodeAPI.Ring?
 
-    init(_ answers: [Int: JSONValue]) {
+    init(_ answers: [Int: NodeAPI.Ring]) {
         self.answers = answers
-        self.latest = answers.values.filter { $0["catalogVersion"]?.uint64 != nil }
-            .max { $0["catalogVersion"]?.uint64 ?? 0 < $1["catalogVersion"]?.uint64 ?? 0 }
+        self.latest = answers.values.max { $0.catalogVersion < $1.catalogVersion }
     }
 
     var isHeard: Bool { self.latest != nil }
 
     /// Whether the catalog goes by this version of the charter: else it tells of the past.
     func hasAdopted(_ version: UInt64) -> Bool {
-        (self.latest?["adoptedVersion"]?.uint64).map { $0 >= version } ?? false
+        self.latest.map { $0.adoptedVersion >= version } ?? false
     }
 
     /// Every replica is where the ring wants it.
-    var isAtRest: Bool { self.latest?["atRest"]?.bool == true }
-    var movesDone: Int { self.latest?["movesDone"]?.int ?? 0 }
-    var movesUndone: Int { self.latest?["movesUndone"]?.int ?? 0 }
-    var movesLeft: Int { self.latest?["movesLeft"]?.int ?? 0 }
+    var isAtRest: Bool { self.latest?.atRest == true }
+    var movesDone: Int { Int(clamping: self.latest?.movesDone ?? 0) }
+    var movesUndone: Int { Int(clamping: self.latest?.movesUndone ?? 0) }
+    var movesLeft: Int { self.latest?.movesLeft ?? 0 }
 
     /// The nodes that moves wait for, and that the catalog's leader does not hear.
-    var awaited: [String] {
-        self.answers.values.first { $0["leadsCatalog"]?.bool == true }?.texts("waitsFor") ?? []
-    }
+    var awaited: [String] { self.answers.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
 
-    var hasLeader: Bool { self.answers.values.contains { $0["leadsCatalog"]?.bool == true } }
+    var hasLeader: Bool { self.answers.values.contains(where: \.leadsCatalog) }
 
     /// Whether all that answer are heard by all others.
-    var isConnected: Bool { !self.answers.values.contains { $0["heardByAll"] == false } }
+    var isConnected: Bool { self.answers.values.allSatisfy(\.heardByAll) }
 
     /// How many partitions a node leads; nil when it does not say.
-    func leads(of id: Int) -> Int? { self.answers[id]?["leads"]?.int }
+    func leads(of id: Int) -> Int? { self.answers[id]?.leads }
 
     /// Partitions that are led by another node than the one that should, or by none.
     var misled: Int {
-        let usurped = self.answers.values.reduce(0) { $0 + ($1["leadsForOthers"]?.int ?? 0) }
-        let lacking = (self.latest?.list("members") ?? []).reduce(0) { sum, member in
-            guard let leads = member["id"]?.int.flatMap(self.leads) else { return sum }
-            return sum + max(0, (member["preferred"]?.int ?? 0) - leads)
+        let usurped = self.answers.values.reduce(0) { $0 + $1.leadsForOthers }
+        let lacking = (self.latest?.members ?? []).reduce(0) { sum, member in
+            guard let leads = self.leads(of: Int(member.id)) else { return sum }
+            return sum + max(0, member.preferred - leads)
         }
         return max(usurped, lacking)
     }
 
-    func member(_ id: Int) -> Member? {
-        self.latest?.list("members").first { $0["id"]?.int == id }.map {
-            Member(
-                phase: $0["phase"]?.string ?? "",
-                replicas: $0["replicas"]?.int ?? 0,
-                votes: $0["votes"]?.bool ?? false
-            )
-        }
-    }
+    func member(_ id: Int) -> NodeAPI.Ring.Member? { self.latest?.members.first { $0.id == id } }
 
     /// Empty unless they were asked for.
     var groups: [PlacedGroup] {
-        (self.latest?.list("groups") ?? []).map { group in
-            PlacedGroup(
-                token: group["token"]?.uint64 ?? 0,
-                nodes: group.list("nodes").compactMap(\.int).map { NodeID(UInt16(clamping: $0)) }
-            )
+        (self.latest?.groups ?? []).map { group in
+ PlacedGroup(token: group.token, nodes: group.nodes.map { NodeID($0) })
         }
     }
 }
@@ -87,12 +65,12 @@ extension RingReport {
     /// Asks the nodes of a region that run.
     @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
         let nodes = processes.nodes.filter { $0.region == region && $0.answers }
-        let page = "/_atoll/ring" + (withGroups ? "?groups=all" : "")
+        let (route, body) = (NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil })
         let results = await processes.cluster.http.gather(
-            nodes.map { HTTPClient.Request("GET", page, port: $0.port, timeoutMilliseconds: 1_000) }
+            nodes.map { route.request(body, port: $0.port, timeoutMilliseconds: 1_000) }
         )
-        var answers: [Int: JSONValue] = [:]
-        for (node, result) in zip(nodes, results) { answers[node.index] = result.okJSON }
+        var answers: [Int: NodeAPI.Ring] = [:]
+        for (node, result) in zip(nodes, results) { answers[node.index] = route.response(result) }
         self.init(answers)
     }
 }

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import ControlServer
 import EventLoop
 import Glibc
@@ -27,18 +28,7 @@ import Topology
             self.cluster.say("the history ends " + text)
             await self.processes.remark("note", text)
         } else {
-            let alive = self.processes.nodes.filter(\.answers)
-            _ = await self.cluster.http.gather(
-                alive.map {
-                    HTTPClient.Request(
-                        "POST",
-                        "/_atoll/finals",
-                        port: $0.port,
-                        body: ["all": true],
-                        timeoutMilliseconds: 10_000
-                    )
-                }
-            )
+            _ = await self.processes.poll(NodeAPI.finals, timeoutMilliseconds: 10_000)
         }
         await self.tellHistory()
     }
@@ -46,8 +36,7 @@ import Topology
     /// What the clients still ask would make the final states differ.
     private func refuseRequests() async {
         for region in self.cluster.topology.presentRegions {
-            let refusal: JSONValue = ["region": .string(region.name), "refuse": true]
-            _ = await self.processes.tellGateway("/_atoll/endpoint", refusal)
+            await self.processes.closeEndpoint(of: region.name, timeoutMilliseconds: 1_000)
         }
     }
 
@@ -81,15 +70,13 @@ import Topology
 
     /// Whether the replicas of each partition have applied equally much.
     private func replicasAreLevel() async -> Bool {
-        var applied: [String: Int] = [:]
-        for (index, answer) in await self.processes.askAll("/_atoll/status").enumerated() {
-            for table in answer?["tables"]?.array ?? [] {
+        var applied: [String: UInt64] = [:]
+        for (index, answer) in await self.processes.poll(NodeAPI.status).enumerated() {
+            for table in answer?.tables ?? [] {
                 // A node tells of all partitions, also of those that it has no replica of.
-                for partition in table.list("partitions")
-                where partition["role"]?.string != "none" {
-                    guard let id = partition["id"]?.int, let count = partition["applied"]?.int
-                    else { continue }
-                    let place = "\(self.processes.nodes[index].region)/\(id)"
+                for partition in table.partitions where partition.role != "none" {
+ let count = partition.applied
+ let place = "\(self.processes.nodes[index].region)/\(partition.id)"
                     guard applied.updateValue(count, forKey: place) ?? count == count else {
                         return false
                     }
@@ -102,20 +89,18 @@ import Topology
     /// Says what was recorded, and whether all of it was.
     private func tellHistory() async {
         guard let recording = self.cluster.options.recording else { return }
-        let answer = await self.cluster.http.send(.status(of: self.cluster.ports.gateway))
+        let status = await self.processes.gateway.poll()
         let failure = self.processes.gateway.historyFailure
-        guard case .success(let answer) = answer, let status = answer.json?["history"],
-            status != .null || failure != nil
-        else {
+        guard let status, status.history != nil || failure != nil else {
             self.cluster.say(
                 self.cluster.style.yellow("warning: ")
                     + "the gateway is down; the history in \(recording.path) may be truncated"
             )
             return
         }
-        var errors = [failure ?? status["error"]?.string].compactMap { $0 }
-        for answer in await self.processes.askAll("/_atoll/status") {
-            if let error = answer?["applyLogError"]?.string { errors.append(error) }
+        var errors = [failure ?? status.history?.error].compactMap { $0 }
+        for answer in await self.processes.poll(NodeAPI.status) {
+            if let error = answer?.applyLogError { errors.append(error) }
         }
         for error in errors {
             self.cluster.say(
@@ -124,7 +109,7 @@ import Topology
         }
         guard errors.isEmpty else { return }
         self.cluster.say(
-            Figures.count(status["operations"]?.int ?? 0, "operation")
+            Figures.count(Int(clamping: status.history?.operations ?? 0), "operation")
                 + " recorded in \(recording.path)"
         )
         self.cluster.say(

@@ -1,13 +1,13 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import Dashboard
 import EventLoop
 import Faults
 import Glibc
 import HTTP
 import HTTPClient
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -220,15 +220,14 @@ import Topology
                 || self.cluster.standing(of: $0) != .member
         }
         while true {
-            let answer = await self.cluster.http.send(.status(of: self.cluster.ports.gateway))
-            if case .success(let answer) = answer, let regions = answer.json?["regions"]?.array {
-                let served = regions.filter { !dead.contains($0["region"]?.string ?? "") }
-                let isReached = served.flatMap { $0.list("nodes") }.allSatisfy { node in
-                    let health = node["health"]?.string
+            if let regions = await self.processes.gateway.poll()?.regions {
+                let served = regions.filter { !dead.contains($0.region) }
+                let isReached = served.flatMap(\.nodes).allSatisfy { node in
+                    let health = node.health
                     // How nodes on other hosts hear each other is not up to this start.
                     if self.processes.hosts != nil, health == "partial" { return true }
                     return health == "healthy" || !absent.isEmpty && health == "partial"
-                        || absent.contains { $0.name == node["node"]?.string }
+                        || absent.contains { $0.name == node.node }
                 }
                 if isReached { return }
             }

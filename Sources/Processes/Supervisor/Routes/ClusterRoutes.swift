@@ -5,44 +5,37 @@ import ControlAPI
 import ControlServer
 import EventLoop
 import HTTP
-import JSON
 import Telemetry
 
 extension Supervisor {
     func addClusterRoutes(to router: inout Router) {
-        router.addUntyped(.get, "/v1/change") { request in
-            self.changes.answer(id: request.value("id"))
+        let snapshots = SnapshotDesk(faults: self.faults, desk: self.changes)
+        let upgrade = Upgrade(faults: self.faults, desk: self.changes)
+        let conflict = { (error: APIError) in APIError(409, error.message) }
+        router.add(SupervisorAPI.change) { (query, _) throws(APIError) in
+            try self.changes.status(of: query.id)
         }
-        router.addUntyped(.post, "/v1/plan") { request in
-            await self.changes.answer(request.json, isTrial: true)
+        router.add(SupervisorAPI.planChange, invalid: conflict) { (spec, _) async throws(APIError) in
+            try await self.changes.submit(spec, isTrial: true)
         }
-        router.addUntyped(.post, "/v1/change") { request in
-            await self.changes.answer(request.json, isTrial: false)
+        router.add(SupervisorAPI.startChange, invalid: conflict) { (spec, _) async throws(APIError) in
+            try await self.changes.submit(spec, isTrial: false)
         }
-        router.addUntyped(.post, "/v1/snapshot/save") { request in
-            await SnapshotDesk(faults: self.faults, desk: self.changes).answer(
-                request.json,
-                isLoad: false
-            )
+        router.add(SupervisorAPI.saveSnapshot) { (request, _) async throws(APIError) in
+            try await snapshots.save(request)
         }
-        router.addUntyped(.post, "/v1/snapshot/load") { request in
-            await SnapshotDesk(faults: self.faults, desk: self.changes).answer(
-                request.json,
-                isLoad: true
-            )
+        router.add(SupervisorAPI.loadSnapshot) { (request, _) throws(APIError) in
+            try snapshots.load(request)
         }
-        router.addUntyped(.post, "/v1/upgrade") { request in
-            await Upgrade(faults: self.faults, desk: self.changes).answer(
-                request.json,
-                for: request
-            )
+        router.add(SupervisorAPI.upgrade, invalid: conflict) { (request, http) async throws(APIError) in
+            try await upgrade.perform(request, isWanted: http.isWanted)
         }
-        router.addUntyped(.post, "/v1/shutdown") { _ in
+        router.add(SupervisorAPI.shutdown) { _, _ in
             // The response leaves before the port closes.
             self.cluster.loop.timer(afterNanoseconds: 10_000_000) {
                 self.cluster.run.stopping.open()
             }
-            return ControlAnswer(200, ["stopping": true])
+            return SupervisorAPI.Shutdown()
         }
     }
 }

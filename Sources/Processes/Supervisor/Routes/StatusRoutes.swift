@@ -2,25 +2,22 @@ import ClusterProcesses
 import ControlAPI
 import ControlServer
 import HTTP
-import JSON
 import Telemetry
 
 extension Supervisor {
     func addStatusRoutes(to router: inout Router) {
-        router.addUntyped(.get, "/v1/status") { _ in
-            ControlAnswer(200, await self.reporter.status())
+        router.add(SupervisorAPI.status) { _, _ in await self.reporter.status() }
+        router.add(SupervisorAPI.copies) { _, _ in await self.reporter.copyStatus() }
+        router.add(SupervisorAPI.dax) { _, _ in
+            let clusters = await self.processes.dax.status()
+            return DaxClusterList { $0.clusters = clusters }
         }
-        router.addUntyped(.get, "/v1/copies") { _ in
-            ControlAnswer(200, await self.reporter.copyStatus())
+        router.add(SupervisorAPI.routing) { (_, _) async throws(APIError) in
+            try await self.processes.routes.report()
         }
-        router.addUntyped(.get, "/v1/dax") { _ in
-            ControlAnswer(200, ["clusters": .array(await self.processes.dax.report())])
-        }
-        router.addUntyped(.get, "/v1/route") { _ in
-            await self.processes.routes.report()
-        }
-        router.addUntyped(.post, "/v1/route") { request in
-            await self.processes.routes.change(request.json)
+        let invalid = APIError(400, "the body must be {\"region\", \"on\"}")
+        router.add(SupervisorAPI.switchRoute, invalid: { _ in invalid }) {
+            (request, _) async throws(APIError) in try await self.processes.routes.change(request)
         }
     }
 }

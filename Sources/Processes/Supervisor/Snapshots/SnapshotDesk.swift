@@ -1,7 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import ControlServer
+import ControlAPI
 import EventLoop
 import FaultModel
 import Faults
@@ -24,28 +24,34 @@ import Topology
 
     private var replacement: Replacement { Replacement(in: self.cluster.directory) }
 
-    /// `POST /v1/snapshot/save` and `/v1/snapshot/load`: `{"folder": NUMBER}`.
-    func answer(_ body: JSONValue, isLoad: Bool) async -> ControlAnswer {
-        let folder = "\(self.replacement.staging)/\(body["folder"]?.int ?? 0)"
-        let isStaged = Files.exists(folder + "/" + Arrival.fileName)
-        guard Files.isDirectory(folder), isLoad ? isStaged : Files.names(in: folder).isEmpty else {
-            return .error(
-                400,
-                "the staging folder does not exist",
-                hint: "See atoll snapshot --help."
-            )
-        }
-        // A load ends all faults, also one that is just being proved.
-        if !isLoad { await self.cluster.changeTurn.enter() }
-        defer { if !isLoad { self.cluster.changeTurn.leave() } }
+    func save(_ request: SnapshotRequest) async throws(APIError) -> SavedSnapshot {
+        let folder = try self.folder(of: request) { Files.names(in: $0).isEmpty }
+        await self.cluster.changeTurn.enter()
+        defer { self.cluster.changeTurn.leave() }
+        return try self.ifReady { () throws(ClusterError) in try self.save(into: folder) }
+    }
+
+    /// Does not wait for its turn: a load ends all faults, even one that is being verified.
+    func load(_ request: SnapshotRequest) throws(APIError) -> LoadedSnapshot {
+        let folder = try self.folder(of: request) { Files.exists($0 + "/" + Arrival.fileName) }
+        return try self.ifReady { () throws(ClusterError) in try self.load(folder) }
+    }
+
+    private func folder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError) -> String {
+        let folder = "\(self.replacement.staging)/\(request.folder)"
+        if Files.isDirectory(folder), isValid(folder) { return folder }
+        throw APIError(400, "the staging folder does not exist", hint: "See atoll snapshot --help.")
+    }
+
+    private func ifReady<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError) -> Response {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
-            return .error(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
+            throw APIError(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }
         do throws(ClusterError) {
             try self.cluster.store.prepareFiles()
-            return ControlAnswer(200, try isLoad ? self.load(folder) : self.save(into: folder))
+            return try work()
         } catch {
-            return .error(409, error.message, hint: error.hint)
+            throw APIError(409, error.message, hint: error.hint)
         }
     }
 
@@ -61,7 +67,7 @@ import Topology
     /// Copies while every thread that writes stands still, this one included.
     ///
     /// The copy is what killing them all at that instant would leave, and they start from that.
-    private func save(into folder: String) throws(ClusterError) -> JSONValue {
+    private func save(into folder: String) throws(ClusterError) -> SavedSnapshot {
         guard self.desk.underWay == nil, !self.cluster.charter.isChanging else {
             throw ClusterError(
                 "nodes or regions are being added or removed",
@@ -101,17 +107,19 @@ import Topology
         let endless = self.faults.scheduler.faults.filter {
             $0.schedule.isEndless && $0.ending == nil
         }
-        let faults = endless.map { active -> JSONValue in
-            ["title": .string(active.fault.title), "request": JSONValue(encoding: active.request)]
+        let faults = endless.map { active in
+            SavedSnapshot.Fault {
+                ($0.title, $0.request) = (active.fault.title, JSONValue(encoding: active.request))
+            }
         }
-        return ["faults": .array(faults), "stoodStillNs": .integer(self.cluster.loop.now - began)]
+        return .init { ($0.faults, $0.stoodStillNs) = (faults, self.cluster.loop.now - began) }
     }
 
     // MARK: Loading
 
     /// A load is a start: this process becomes `atoll up` again, so that nothing in its memory is
     /// of the former data.
-    private func load(_ folder: String) throws(ClusterError) -> JSONValue {
+    private func load(_ folder: String) throws(ClusterError) -> LoadedSnapshot {
         let program = try self.processes.programs.file(toStart: .own)
         // Where the two say the same, `atoll cluster apply` reads on in the file that people edit.
         let text = try? Files.read(folder + "/" + Replacement.topologyName)
@@ -137,7 +145,7 @@ import Topology
         self.cluster.loop.timer(afterNanoseconds: 2_000_000) {
             if !self.cluster.isStopping { self.become(program, words, keepingRecordingIn: past) }
         }
-        return ["recording": past.map { .string($0) } ?? .null]
+        return LoadedSnapshot { $0.recording = past }
     }
 
     private func become(_ program: String, _ words: [String], keepingRecordingIn past: String?) {

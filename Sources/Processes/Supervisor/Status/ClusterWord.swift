@@ -1,5 +1,5 @@
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What `atoll status` calls a whole cluster.
 public enum ClusterWord {
@@ -8,19 +8,11 @@ public enum ClusterWord {
     /// So the word never says more than the count of nodes beside it. `phase` is how far the
     /// supervisor is; `isImpaired` stands for what no node's state shows, such as a group without
     /// a leader or a cut between hosts.
-    public static func text(
-        phase: String,
-        regions: [JSONValue],
-        gateway: JSONValue,
-        isImpaired: Bool,
-        dax: [JSONValue] = []
-    ) -> String {
+    public static func text(phase: String, of status: ClusterStatus, isImpaired: Bool) -> String {
+        let states = status.nodes.map(\.state) + (status.dax ?? []).flatMap(\.nodes).map(\.state)
         let isWhole =
-            gateway["state"]?.string == "ready" && !isImpaired
-            && (regions + dax).allSatisfy { region in
-                (region["outage"] ?? .null) == .null
-                    && region.list("nodes").allSatisfy { $0["state"] == "ready" }
-            }
+            status.gateway.state == "ready" && !isImpaired && states.allSatisfy { $0 == "ready" }
+            && status.regions.allSatisfy { $0.outage == nil }
         return phase == "ready" && !isWhole ? "degraded" : phase
     }
 }

@@ -7,7 +7,6 @@ import EventLoop
 import FaultModel
 import Faults
 import HTTPClient
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -20,21 +19,21 @@ import Topology
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
-    func status() async -> JSONValue {
+    func status() async -> ClusterStatus {
         await self.processes.refreshReadiness()
         // All at once: a process that hangs costs each of them a second.
         async let changes = self.telemetry.changes.look()
         async let copyReport = self.telemetry.lookAtCopies()
-        async let gatewayReport = self.processes.gateway.report()
+        async let gatewayReport = self.processes.gateway.status()
         async let streams = self.telemetry.streams()
-        async let route = self.processes.routes.status()
-        async let daxReport = self.processes.dax.report()
-        let answers = await self.processes.askAll("/_atoll/status", timeoutMilliseconds: 1_000)
+        async let route = self.processes.routes.routing()
+        async let daxReport = self.processes.dax.status()
+        let answers = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 1_000)
         let (copies, gateway, dax, _) = await (copyReport, gatewayReport, daxReport, changes)
         let leaderless = copies.leaderless
         let withoutCatalog = leaderless.regionsWithoutCatalog
-        let regions = self.cluster.topology.presentRegions.map { region -> JSONValue in
-            let nodes = region.nodes.map { id -> JSONValue in
+        let regions = self.cluster.topology.presentRegions.map { region in
+            let nodes = region.nodes.map { id in
                 let index = Int(id.index)
                 let node = self.processes.nodes[index]
                 return self.status(
@@ -44,64 +43,47 @@ import Topology
                     hasCatalog: !withoutCatalog.contains(node.region)
                 )
             }
-            return [
-                "name": .string(region.name),
-                "port": .integer(self.cluster.ports.regions[Int(region.id.rank)]),
-                "outage": self.processes.plan.endpoint(of: Int(region.id.rank)).outage.map {
-                    .string($0)
-                } ?? .null,
-                "nodes": .array(nodes),
-                "unled": .array(copies.unled(in: region.name).map { .integer($0) }),
-                "tables": .array(
-                    self.telemetry.changes.census.tableNames(in: region.name).map { .string($0) }
-                ),
-            ]
-        }
-        let (now, told) = (self.cluster.loop.now, LeaderlessGroups.told(of: leaderless))
-        let strong = StrongTable.all(in: regions)
-        let cuts = self.processes.hosts?.cuts(among: self.processes.nodes, answers) ?? []
-        return [
-            "cluster": .string(self.cluster.options.cluster),
-            "phase": .string(
-                ClusterWord.text(
-                    phase: self.cluster.phase.rawValue,
-                    regions: regions,
-                    gateway: gateway,
-                    isImpaired: !told.isEmpty || !cuts.isEmpty
-                        || strong.contains(where: \.isRefusing),
-                    dax: dax
-                )
-            ),
-            "topology": .string(self.cluster.topology.path),
-            "hosts": self.processes.hosts?.report(self.processes.nodes) ?? [],
-            "cuts": .array(cuts), "uptimeMs": .integer((now - self.cluster.startedAt) / 1_000_000),
-            "gatewayPort": .integer(self.cluster.ports.gateway),
-            "scheme": .string(self.cluster.scheme),
-            "gatewayRuns": .bool(gateway["pid"]?.int != nil),
-            "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
-            "programs": self.processes.programs.json(
-                zip(self.processes.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
-            ),
-            "change": self.desk.json, "route": await route ?? .null,
-            "time": .integer(self.cluster.topology.tables.time.factor),
-            "strong": .array(strong.map(\.json)),
-            "stranded": self.telemetry.stranded(), "leaderless": self.json(told),
-            "shortStreams": await streams.shortened,
-            "faults": JSONValue(encoding: self.faults.list),
-            "events": self.latestEvents(now: now),
-        ]
-    }
-
-    private func latestEvents(now: UInt64) -> JSONValue {
-        .array(
-            self.cluster.log.events.suffix(10).map {
-                ["agoMs": .integer((now - $0.at) / 1_000_000), "text": .string($0.text)]
+            let rank = Int(region.id.rank)
+            return ClusterStatus.Region {
+                ($0.name, $0.port, $0.nodes) = (region.name, self.cluster.ports.regions[rank], nodes)
+                $0.outage = self.processes.plan.endpoint(of: rank).outage
+                $0.unled = copies.unled(in: region.name)
+                $0.tables = self.telemetry.changes.census.tableNames(in: region.name)
             }
+        }
+        let (cluster, nodes) = (self.cluster, self.processes.nodes)
+        let strong = StrongTable.all(in: regions)
+        let cuts = self.processes.hosts?.cuts(among: nodes, answers) ?? []
+        var status = ClusterStatus()
+        (status.cluster, status.topology) = (cluster.options.cluster, cluster.topology.path)
+        (status.hosts, status.cuts) = (self.processes.hosts?.status(nodes) ?? [], cuts)
+        status.uptimeMs = (cluster.loop.now - cluster.startedAt) / 1_000_000
+        (status.gatewayPort, status.scheme) = (cluster.ports.gateway, cluster.scheme)
+        (status.gateway, status.gatewayRuns) = (gateway, gateway.pid != nil)
+        (status.regions, status.dax, status.strong) = (regions, dax, strong.map(\.status))
+        status.programs = self.processes.programs.status(
+            zip(nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
         )
+        (status.change, status.time) = (self.desk.latest, cluster.topology.tables.time.factor)
+        status.leaderless = self.status(of: leaderless)
+        status.phase = ClusterWord.text(
+            phase: cluster.phase.rawValue,
+            of: status,
+            isImpaired: !status.leaderless.isEmpty || !cuts.isEmpty
+                || strong.contains(where: \.isRefusing)
+        )
+        status.route = await route
+        status.stranded = self.telemetry.stranded()
+        status.shortStreams = await streams.shortened
+        status.faults = self.faults.list
+        status.events = cluster.log.events.suffix(10).map { event in
+            .init { ($0.agoMs, $0.text) = ((cluster.loop.now - event.at) / 1_000_000, event.text) }
+        }
+        return status
     }
 
     /// What the supervisor knows of a process, and what the node says of itself.
-    private func status(of node: NodeProcess, _ answer: JSONValue?, hasCatalog: Bool) -> JSONValue {
+    private func status(of node: NodeProcess, _ answer: NodeAPI.Status?, hasCatalog: Bool) -> ClusterStatus.Node {
         var state = node.state(report: answer)
         state.hasCatalog = hasCatalog
         // Programs that use the deprecated "fault pause" expect the state "paused".
@@ -111,35 +93,28 @@ import Topology
             && self.faults.scheduler.faults.contains {
                 holders.contains($0.id) && $0.request.usesFormerName
             }
-        return [
-            "name": .string(node.name), "zone": .string(node.node.zone),
-            "port": .integer(node.port), "pid": node.pid.map { .integer($0) } ?? .null,
-            "standing": .string(self.cluster.standing(of: node).rawValue),
-            "state": .string(isPaused ? "paused" : state.text), "wiped": .bool(node.isErased),
-            "lastExit": node.lastExit.map { .string($0) } ?? .null, "report": answer ?? .null,
-            "copies": node.filling?.json ?? .null,
-        ]
+        return ClusterStatus.Node {
+            ($0.name, $0.zone, $0.port, $0.pid) = (node.name, node.node.zone, node.port, node.pid)
+            $0.standing = self.cluster.standing(of: node).rawValue
+            ($0.state, $0.wiped) = (isPaused ? "paused" : state.text, node.isErased)
+            ($0.lastExit, $0.report, $0.copies) = (node.lastExit, answer, node.filling)
+        }
     }
 
     /// How the refilling of nodes goes, and what stands in its way.
-    func copyStatus() async -> JSONValue {
-        let report = await self.telemetry.lookAtCopies()
-        return [
-            "nodes": .array(
-                self.processes.members.map { node in
-                    [
-                        "name": .string(node.name), "region": .string(node.region),
-                        "copies": node.filling?.json ?? .null,
-                        "heldBy": .array(self.holders(of: node).map { .string($0) }),
-                    ]
-                }
-            ),
-            "leaderless": self.json(LeaderlessGroups.told(of: report.leaderless)),
-        ]
+    func copyStatus() async -> CopyStatus {
+        let leaderless = self.status(of: await self.telemetry.lookAtCopies().leaderless)
+        let nodes = self.processes.members.map { node in
+            CopyStatus.Node {
+                ($0.name, $0.region) = (node.name, node.region)
+                ($0.copies, $0.heldBy) = (node.filling, self.holders(of: node))
+            }
+        }
+        return CopyStatus { ($0.nodes, $0.leaderless) = (nodes, leaderless) }
     }
 
-    private func json(_ groups: [LeaderlessGroups]) -> JSONValue {
-        .array(groups.map { $0.json(self.cluster.renewal(of: $0.region)) })
+    private func status(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
+        LeaderlessGroups.told(of: groups).map { $0.status(renewal: self.cluster.renewal(of: $0.region)) }
     }
 
     /// The faults that keep a node from running.

@@ -1,7 +1,7 @@
 public import ClusterFiles
-public import ClusterReports
+import ClusterReports
 import CommandKit
-public import JSON
+public import ControlAPI
 import Primitives
 
 /// One look at all nodes, and what in it speaks against restarting one of them.
@@ -9,18 +9,18 @@ public struct ClusterSight: Sendable {
     public struct Node: Sendable {
         public var name: String
         /// Its status; nil when it gave none.
-        public var report: JSONValue?
+        public var report: NodeAPI.Status?
         /// How its process ended, if it has none.
         public var end: String?
         public var filling: RebuildProgress?
 
-        public init(_ name: String, report: JSONValue?, filling: RebuildProgress?) {
+        public init(_ name: String, report: NodeAPI.Status?, filling: RebuildProgress?) {
             self.name = name
             self.report = report
             self.filling = filling
         }
 
-        var program: JSONValue? { self.report?["program"] }
+        var program: NodeAPI.Program? { self.report?.program }
     }
 
     public var nodes: [Node]
@@ -37,7 +37,7 @@ public struct ClusterSight: Sendable {
         let own = self.nodes.compactMap(Self.ailment)
         guard own.isEmpty else { return own }
         let strangers = self.nodes.compactMap { node -> String? in
-            let agreed = node.program?.list("agreed").compactMap { $0["node"]?.string } ?? []
+            let agreed = node.program?.agreed.map(\.node) ?? []
             let others = self.nodes.map(\.name).filter { $0 != node.name && !agreed.contains($0) }
             guard !others.isEmpty else { return nil }
             return "\(node.name) has not negotiated a format with \(others.joined(separator: ", "))"
@@ -55,14 +55,14 @@ public struct ClusterSight: Sendable {
     private static func ailment(of node: Node) -> String? {
         if let end = node.end { return "\(node.name) is not running: \(end)" }
         guard let report = node.report else { return "\(node.name) does not respond" }
-        if let stall = NodeState.stall(report) { return "\(node.name) cannot write: \(stall)" }
-        return report["ready"]?.bool == true ? nil : "\(node.name) has no catalog leader"
+        if let stall = report.diskError { return "\(node.name) cannot write: \(stall)" }
+        return report.ready ? nil : "\(node.name) has no catalog leader"
     }
 
     /// Why a binary cannot run beside these nodes, or on their data; nil when it can.
     public func objection(to program: Program) -> String? {
         for node in self.nodes {
-            guard let formats = Program(node.program)?.formats else { continue }
+            guard let formats = Program(of: node.report)?.formats else { continue }
             if !program.formats.reads(Int(formats.written)) {
                 return "the data of \(node.name) is in format \(formats.written), and it reads "
                     + program.formats.readText
@@ -79,11 +79,11 @@ public struct ClusterSight: Sendable {
     public func refusals(since earlier: ClusterSight) -> [String] {
         self.nodes.compactMap { node in
             let before = earlier.nodes.first {
-                $0.name == node.name && $0.report?["pid"] == node.report?["pid"]
+                $0.name == node.name && $0.report?.pid == node.report?.pid
             }
-            let count = node.program?["refusals"]?.int ?? 0
-            guard count > before?.program?["refusals"]?.int ?? 0 else { return nil }
-            return "\(node.name) \(node.program?["lastRefusal"]?.string ?? "closed a stream")"
+            let count = node.program?.refusals ?? 0
+            guard count > before?.program?.refusals ?? 0 else { return nil }
+            return "\(node.name) \(node.program?.lastRefusal ?? "closed a stream")"
         }
     }
 

@@ -1,14 +1,13 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import ControlServer
+import ControlAPI
 import Dashboard
 import EventLoop
 import FaultModel
 import Faults
 import Glibc
 import HTTPClient
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -34,33 +33,30 @@ import Topology
     /// For so long gateway and nodes keep to an order that nobody takes back.
     private static let orderMilliseconds: UInt64 = 300_000
 
-    /// Answers `POST /v1/upgrade`: `{"build", "only"}` asks for the steps, `{"build", "nodes"}`
-    /// has one taken, and with `"more": true` says that another follows.
-    func answer(_ body: JSONValue, for request: ControlRequest) async -> ControlAnswer {
+    /// Lists the steps of an upgrade, or performs the one that the request names.
+    func perform(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError) -> UpgradeResponse {
         await self.cluster.changeTurn.enter()
         defer { self.cluster.changeTurn.leave() }
-        let build = body["build"]?.string ?? ""
-        var answer: ControlAnswer
+        let build = request.build ?? ""
+        var response = UpgradeResponse()
+        var failure: (message: String, hint: String)?
         do throws(FaultError) {
-            guard request.isWanted() else { throw FaultError("the client disconnected") }
+            guard isWanted() else { throw FaultError("the client disconnected") }
             let program = try await self.program(build)
-            answer = ControlAnswer(
-                200,
-                body["nodes"] == nil
-                    ? try await self.plan(program, body)
-                    : try await self.step(program, try self.nodes(named: body.texts("nodes")))
-            )
+            if let names = request.nodes {
+                response = try await self.step(program, try self.nodes(named: names))
+            } else {
+                response.steps = try await self.plan(program, only: request.only)
+            }
         } catch {
             let hints = [error.hint, self.wayBack(from: build) ?? ""].filter { !$0.isEmpty }
-            answer = .error(409, error.message, hint: hints.joined(separator: "\n  "))
+            failure = (error.message, hints.joined(separator: "\n  "))
         }
-        let sight = await self.look()
-        answer.body["programs"] = self.processes.programs.json(
-            sight.nodes.map { ($0.name, $0.report) }
-        )
-        let goesOn = body["more"] == true || !answer.body.list("steps").isEmpty
-        self.desk.hold(answer.status == 200 && goesOn)
-        return answer
+        let nodes = await self.look().nodes
+        response.programs = self.processes.programs.status(nodes.map { ($0.name, $0.report) })
+        self.desk.hold(failure == nil && (request.more || response.steps?.isEmpty == false))
+        guard let failure else { return response }
+        throw APIError(409, failure.message, hint: failure.hint, details: response)
     }
 
     // MARK: Before anything is done
@@ -110,16 +106,16 @@ import Topology
             || node.pid == nil && programs.former(of: node.name) != nil
     }
 
-    private func plan(_ program: Program, _ body: JSONValue) async throws(FaultError) -> JSONValue {
+    private func plan(_ program: Program, only: String?) async throws(FaultError) -> [[String]] {
         var wanted = self.processes.members
-        if body["only"] != nil {
-            let indices = try FaultTargets(self.cluster.topology).nodes(body["only"]?.string ?? "")
+        if let only {
+            let indices = try FaultTargets(self.cluster.topology).nodes(only)
             wanted = wanted.filter { indices.contains($0.index) }
         }
         let sight = await self.look()
         try self.check(program, beside: sight)
         let due = wanted.filter { node in
-            let told = sight.nodes.first { $0.name == node.name }?.program?["build"]?.string
+            let told = sight.nodes.first { $0.name == node.name }?.program?.build
             return self.processes.programs.program(of: node.name) != program
                 || told ?? program.build != program.build
         }
@@ -128,7 +124,7 @@ import Topology
         let steps =
             (ailing.isEmpty ? [] : [ailing]) + due.filter { !self.isAiling($0) }.map { [$0] }
         self.processes.programs.tidy(keeping: program)
-        return ["steps": .array(steps.map { .array($0.map { .string($0.name) }) })]
+        return steps.map { $0.map(\.name) }
     }
 
     private func check(_ program: Program, beside sight: ClusterSight) throws(FaultError) {
@@ -139,7 +135,7 @@ import Topology
             )
         }
         guard let objection = sight.objection(to: program) else { return }
-        let held = sight.nodes.compactMap { Program($0.program)?.formats.written }.max()
+        let held = sight.nodes.compactMap { Program(of: $0.report)?.formats.written }.max()
         let isLater = program.formats.written > held ?? Formats.own.written
         throw FaultError(
             "build \(program.build) cannot join this cluster: \(objection)",
@@ -157,7 +153,7 @@ import Topology
         await self.processes.refreshReadiness()
         let processes = self.processes.nodes
         let copies = await self.telemetry.copies.look()
-        let reports = await self.processes.askAll("/_atoll/status", timeoutMilliseconds: 5_000)
+        let reports = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 5_000)
         let nodes = zip(processes, reports).filter { !$0.0.isGone }.map { process, report in
             var node = ClusterSight.Node(
                 process.name,
@@ -204,29 +200,29 @@ import Topology
     // MARK: One step
 
     private func step(_ program: Program, _ nodes: [NodeProcess]) async throws(FaultError)
-        -> JSONValue
+        -> UpgradeResponse
     {
         let isRepair = nodes.allSatisfy(self.isAiling)
         let before = isRepair ? await self.look() : try await self.whole(within: Self.settling)
         try self.check(program, beside: before)
         let names = nodes.map(\.name).joined(separator: ", ")
-        var result: JSONValue = ["nodes": .array(nodes.map { .string($0.name) })]
+        var result = UpgradeResponse { $0.nodes = nodes.map(\.name) }
         let drains = nodes.map { GatewayDrain(node: $0.name, processes: self.processes) }
         if nodes.count == 1, before.doubts.isEmpty {
             let isSpare = await self.telemetry.copies.losses(without: [nodes[0].index]).isEmpty
             let isDrained = await drains[0].begin(forMilliseconds: Self.orderMilliseconds)
             let leaders = await self.relieve(nodes[0])
-            result["handedOver"] = .integer(max(0, leaders.before - leaders.after))
-            result["unnoticed"] = .bool(isSpare && isDrained && leaders.after == 0)
+            result.handedOver = max(0, leaders.before - leaders.after)
+            result.unnoticed = isSpare && isDrained && leaders.after == 0
         } else if nodes.contains(where: \.answers) {
-            result["unnoticed"] = false
+            result.unnoticed = false
         }
         self.cluster.note("restarting \(names) with build \(program.build)", .node)
         await self.processes.remark("note", "\(names): restarted with build \(program.build)")
         let start = self.cluster.loop.now
         do throws(FaultError) {
             try await self.restart(nodes, with: program)
-            result["readyMs"] = .integer((self.cluster.loop.now - start) / 1_000_000)
+            result.readyMs = (self.cluster.loop.now - start) / 1_000_000
             // Of a repair, what the former binary provoked is no news.
             let after = try await self.whole(
                 within: Self.catchingUp,
@@ -238,7 +234,7 @@ import Topology
             self.cluster.note("the upgrade stopped at \(names): \(error.message)", .node)
             throw error
         }
-        result["caughtUpMs"] = .integer((self.cluster.loop.now - start) / 1_000_000)
+        result.caughtUpMs = (self.cluster.loop.now - start) / 1_000_000
         for drain in drains { await drain.endWhenHealthy() }
         return result
     }
@@ -247,7 +243,7 @@ import Topology
         throws(FaultError)
     {
         for node in sight.nodes where nodes.contains(where: { $0.name == node.name }) {
-            let build = node.program?["build"]?.string ?? "?"
+            let build = node.program?.build ?? "?"
             guard build != program.build else { continue }
             throw FaultError("\(node.name) reports build \(build)")
         }
@@ -282,15 +278,12 @@ import Topology
     /// Tells the nodes of a region, the one last; how many groups it leads, if it says.
     @discardableResult
     private func order(reliefOf node: NodeProcess, _ milliseconds: UInt64) async -> Int? {
-        let body: JSONValue = ["node": .string(node.name), "ms": .integer(milliseconds)]
-        func request(_ node: NodeProcess) -> HTTPClient.Request {
-            HTTPClient.Request("POST", "/_atoll/relief", port: node.port, body: body)
-        }
+        let body = NodeAPI.DrainRequest { ($0.node, $0.ms) = (node.name, milliseconds) }
         let others = self.processes.members.filter {
             $0.region == node.region && $0 !== node && $0.answers
         }
-        _ = await self.cluster.http.gather(others.map(request))
-        return (try? await self.cluster.http.send(request(node)).get())?.json?["leading"]?.int
+        _ = await self.cluster.http.gather(others.map { NodeAPI.relief.request(body, port: $0.port) })
+        return await self.cluster.http.call(NodeAPI.relief, body, port: node.port)?.leading
     }
 
     private func restart(_ nodes: [NodeProcess], with program: Program) async throws(FaultError) {

@@ -1,5 +1,5 @@
-public import ClusterReports
-public import JSON
+import ClusterReports
+public import ControlAPI
 
 /// How the copies of a cluster's data stand, put together from what its nodes say.
 ///
@@ -7,7 +7,9 @@ public import JSON
 /// asked what they know of it, since silence may mean an election, a node that hangs or lost disks.
 public struct CopyReport: Sendable {
     private let members: [(node: String, region: String)]
-    private var answers: [String: NodeCopies] = [:]
+    private var answers: [String: NodeAPI.Copies] = [:]
+    /// By node, what it knows of each group whose leader is in doubt.
+    private var accounts: [String: [UInt64: NodeAPI.Copies.Account]] = [:]
     /// The nodes that are dead and whose disks were erased: what they had is gone, whoever asks.
     public var erased: Set<String> = []
 
@@ -15,10 +17,10 @@ public struct CopyReport: Sendable {
     public init(members: [(node: String, region: String)]) { self.members = members }
 
     /// Takes in what a node answered; a later answer of it may add accounts of groups.
-    public mutating func take(_ json: JSONValue, of node: String) {
-        guard let region = self.members.first(where: { $0.node == node })?.region else { return }
-        if self.answers[node] == nil { self.answers[node] = NodeCopies(json, region: region) }
-        self.answers[node]!.addAccounts(json)
+    public mutating func take(_ copies: NodeAPI.Copies, of node: String) {
+        guard self.members.contains(where: { $0.node == node }) else { return }
+        if self.answers[node] == nil { self.answers[node] = copies }
+        for account in copies.accounts ?? [] { self.accounts[node, default: [:]][account.id] = account }
     }
 
     public var regions: [String] {
@@ -36,7 +38,7 @@ public struct CopyReport: Sendable {
         }
     }
 
-    private func answers(in region: String) -> [NodeCopies] {
+    private func answers(in region: String) -> [NodeAPI.Copies] {
         self.members.filter { $0.region == region }.compactMap { self.answers[$0.node] }
     }
 
@@ -54,11 +56,12 @@ public struct CopyReport: Sendable {
         else { return nil }
         var filling = RebuildProgress()
         var sealed = 0
-        for (incarnation, refill) in self.answers(in: region).compactMap({ $0.refills[node] }) {
+        for answer in self.answers(in: region) {
+            guard let refill = answer.refills.last(where: { $0.node == node }) else { continue }
             filling.placed = max(filling.placed, refill.placed)
             sealed += refill.sealed
             filling.bytes += refill.bytes
-            guard incarnation == own.incarnation else {
+            guard refill.incarnation == own.incarnation else {
                 // The leader has not noticed yet that these copies went with the disk.
                 filling.refilling += refill.whole + refill.refilling
                 continue
@@ -74,21 +77,24 @@ public struct CopyReport: Sendable {
     // MARK: Groups without a leader
 
     /// The groups of a region that nobody who answers leads, by the latest catalog there.
-    public func unled(in region: String) -> [Int] {
-        let answers = self.answers(in: region)
-        guard let latest = answers.max(by: { $0.catalogVersion < $1.catalogVersion }) else {
+    public func unled(in region: String) -> [UInt64] {
+        guard let latest = self.answers(in: region).max(by: { $0.catalogVersion < $1.catalogVersion }) else {
             // Nobody is left who could name more than the catalog.
             return self.isHeard(region) ? [0] : []
         }
         // A leader's lease outlasts the disks of its majority, but it will commit nothing more.
-        let led = answers.reduce(into: Set<Int>()) { led, answer in
-            led.formUnion(answer.led.filter { answer.accounts[$0].map(self.mayBeLed) ?? true })
+        var led: Set<UInt64> = []
+        for (node, home) in self.members where home == region {
+            for id in self.answers[node]?.led ?? []
+            where self.accounts[node]?[id].map(self.mayBeLed) ?? true {
+                led.insert(id)
+            }
         }
         return latest.groups.filter { !led.contains($0) }
     }
 
     /// The groups of a region whose accounts are needed: the unled, and all while a disk is lost.
-    public func doubted(in region: String) -> [Int] {
+    public func doubted(in region: String) -> [UInt64] {
         let lacksDisk = self.members.contains {
             $0.region == region
                 && (self.erased.contains($0.node) || self.answers[$0.node]?.incarnation == 0)
@@ -96,12 +102,12 @@ public struct CopyReport: Sendable {
         return self.unled(in: region) + (lacksDisk ? self.answers(in: region).flatMap(\.led) : [])
     }
 
-    private func mayBeLed(_ account: NodeCopies.Account) -> Bool {
-        !account.isHeld || self.chance(by: account).spare >= 0
+    private func mayBeLed(_ account: NodeAPI.Copies.Account) -> Bool {
+        !account.held || self.chance(by: account).spare >= 0
     }
 
     /// The voters that went with their disks, and how many more a majority could do without.
-    private func chance(by account: NodeCopies.Account) -> (spare: Int, lost: [String]) {
+    private func chance(by account: NodeAPI.Copies.Account) -> (spare: Int, lost: [String]) {
         let lost = account.voters.filter { voter in
             self.answers[voter.node].map { $0.incarnation != voter.incarnation }
                 ?? self.erased.contains(voter.node)
@@ -116,10 +122,10 @@ public struct CopyReport: Sendable {
         }
     }
 
-    private func leaderless(_ id: Int, in region: String) -> LeaderlessGroup {
-        let answers = self.answers(in: region)
-        let accounts = answers.compactMap { $0.accounts[id] }
-        let held = accounts.filter(\.isHeld)
+    private func leaderless(_ id: UInt64, in region: String) -> LeaderlessGroup {
+        let nodes = self.members.filter { $0.region == region }.map(\.node)
+        let accounts = nodes.compactMap { self.accounts[$0]?[id] }
+        let held = accounts.filter(\.held)
         var group = LeaderlessGroup(
             region: region,
             id: id,
@@ -127,12 +133,11 @@ public struct CopyReport: Sendable {
             members: accounts.first?.voters.map(\.node) ?? []
         )
         // Whoever knew a leader last knows best.
-        group.silentMilliseconds = held.compactMap(\.silentMilliseconds).min()
+        group.silentMilliseconds = held.compactMap(\.silentMs).min()
         group.isFollowed = held.contains { account in
             account.leader.map { self.answers[$0] == nil } ?? false
         }
         guard !held.isEmpty else {
-            let nodes = self.members.filter { $0.region == region }.map(\.node)
             if self.isHeard(region) {
                 group.isLost = true
                 group.lostDisks = group.members.isEmpty ? nodes : group.members
@@ -164,8 +169,9 @@ public struct CopyReport: Sendable {
                 losses.add(EndangeredGroup(unheard: region))
                 continue
             }
-            for answer in answers {
-                losses.add(answer.endangered, count: answer.endangeredCount)
+            for endangered in answers.compactMap(\.endangered) {
+                let groups = endangered.groups.map { EndangeredGroup($0, region: region) }
+                losses.add(groups, count: endangered.count)
             }
             for id in self.unled(in: region) {
                 let group = self.leaderless(id, in: region)

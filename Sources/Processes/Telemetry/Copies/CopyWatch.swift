@@ -1,6 +1,7 @@
 public import ClusterProcesses
 import ClusterReports
 public import CommandKit
+import ControlAPI
 import EventLoop
 import JSON
 import Primitives
@@ -10,8 +11,8 @@ import Primitives
     private let loop: EventLoop
     /// By id, also those that are gone.
     public var nodes: [NodeProcess]
-    /// Asks every node that runs for a page; nil for those that gave no answer.
-    private let ask: @MainLoop (String) async -> [JSONValue?]
+    /// Polls every running node, and returns the responses by node index.
+    private let poll: @MainLoop (NodeAPI.CopiesRequest) async -> [NodeAPI.Copies?]
     private var dead: Set<String> = []
     private var deadLookedAt: UInt64 = 0
 
@@ -25,27 +26,38 @@ import Primitives
     init(
         _ nodes: [NodeProcess],
         on loop: EventLoop,
-        ask: @escaping @MainLoop (String) async -> [JSONValue?]
+        poll: @escaping @MainLoop (NodeAPI.CopiesRequest) async -> [NodeAPI.Copies?]
     ) {
         self.nodes = nodes
         self.loop = loop
-        self.ask = ask
+        self.poll = poll
     }
 
-    public func look() async -> CopyReport { await self.look("") }
+    // BRIDGE
+    convenience init(
+        _ nodes: [NodeProcess],
+        on loop: EventLoop,
+        ask: @escaping @MainLoop (String) async -> [JSONValue?]
+    ) {
+        self.init(nodes, on: loop) { (request: NodeAPI.CopiesRequest) -> [NodeAPI.Copies?] in
+            await ask(NodeAPI.copies.encode(request).target).map { try? $0?.decoded() }
+        }
+    }
 
-    private func look(_ query: String) async -> CopyReport {
+    public func look() async -> CopyReport { await self.look(NodeAPI.CopiesRequest()) }
+
+    private func look(_ request: NodeAPI.CopiesRequest) async -> CopyReport {
         var report = CopyReport(
             members: self.nodes.filter { !$0.isGone }.map { ($0.name, $0.region) }
         )
-        self.add(await self.ask("/_atoll/copies" + query), to: &report)
+        self.add(await self.poll(request), to: &report)
         report.erased = self.erased
         // Ids are each region's own; who is asked of another region's tells of its own.
         let doubted = Set(report.regions.flatMap { report.doubted(in: $0) }).sorted()
         for start in stride(from: 0, to: doubted.count, by: Self.askedMax) {
             let ids = doubted[start..<min(start + Self.askedMax, doubted.count)]
             let list = ids.map { "\($0)" }.joined(separator: ",")
-            self.add(await self.ask("/_atoll/copies?groups=" + list), to: &report)
+            self.add(await self.poll(.init { $0.groups = list }), to: &report)
         }
         // As of now: one that was started meanwhile may have been given copies again.
         report.erased = self.erased
@@ -54,7 +66,7 @@ import Primitives
 
     private var erased: Set<String> { Set(self.nodes.filter(\.isErased).map(\.name)) }
 
-    private func add(_ answers: [JSONValue?], to report: inout CopyReport) {
+    private func add(_ answers: [NodeAPI.Copies?], to report: inout CopyReport) {
         for (node, answer) in zip(self.nodes, answers) {
             if let answer { report.take(answer, of: node.name) }
         }
@@ -68,7 +80,8 @@ import Primitives
         while true {
             let lives = await self.look().lives(in: regions).joined(separator: ",")
             let losing = names.joined(separator: ",")
-            let losses = await self.look("?losing=\(losing)&alive=\(lives)").losses(without: names)
+            let request = NodeAPI.CopiesRequest { ($0.losing, $0.alive) = (losing, lives) }
+            let losses = await self.look(request).losses(without: names)
             if losses.isEmpty || self.loop.now > deadline { return losses }
             await self.loop.sleep(milliseconds: 100)
         }

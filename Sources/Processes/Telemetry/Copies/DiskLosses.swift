@@ -1,11 +1,11 @@
 import CommandKit
-public import JSON
+import ControlAPI
 
 /// A partition, or a region's catalog, that would not outlive the loss of some disks.
 public struct EndangeredGroup: Equatable, Sendable {
     public var region: String
     /// Zero for the catalog.
-    public var id: Int
+    public var id: UInt64
     public var name: String
     /// As its leader counts them; nil when there is none to ask.
     public var items: UInt64?
@@ -16,22 +16,17 @@ public struct EndangeredGroup: Equatable, Sendable {
 
     fileprivate static let isAlone = "no other replicas"
 
-    public init(_ json: JSONValue, region: String) {
-        self.region = region
-        self.id = json["id"]?.int ?? 0
-        self.name = json["name"]?.string ?? "?"
-        self.items = json["items"]?.uint64
-        self.left = json["left"]?.int
-        self.needed = json["needed"]?.int
-        var reasons = json.list("lacking").map { copy in
-            let node = copy["node"]?.string ?? "?"
-            return switch copy["condition"]?.string {
-            case "refilling": "\(node) is still rebuilding"
-            case "behind": "\(node) is still catching up"
-            default: "\(node) does not respond"
+    init(_ group: NodeAPI.Copies.Group, region: String) {
+        (self.region, self.id, self.name) = (region, group.id, group.name)
+        (self.items, self.left, self.needed) = (group.items, group.left, group.needed)
+        var reasons = group.lacking.map { copy in
+            switch copy.condition {
+            case "refilling": "\(copy.node) is still rebuilding"
+            case "behind": "\(copy.node) is still catching up"
+            default: "\(copy.node) does not respond"
             }
         }
-        if json["changing"]?.bool == true { reasons.append("its membership is changing") }
+        if group.changing { reasons.append("its membership is changing") }
         self.reason = reasons.isEmpty ? Self.isAlone : reasons.joined(separator: ", ")
     }
 

@@ -1,11 +1,11 @@
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// A partition, or a region's catalog, that nobody who answers leads.
 public struct LeaderlessGroup: Equatable, Sendable {
     public var region: String
     /// Zero for the catalog.
-    public var id: Int
+    public var id: UInt64
     public var name: String
     /// The nodes that are to have copies of it.
     public var members: [String]
@@ -18,7 +18,7 @@ public struct LeaderlessGroup: Equatable, Sendable {
     /// Of those whose copies counted last.
     public var lostDisks: [String] = []
 
-    public init(region: String, id: Int, name: String, members: [String]) {
+    public init(region: String, id: UInt64, name: String, members: [String]) {
         self.region = region
         self.id = id
         self.name = name
@@ -131,13 +131,12 @@ public struct LeaderlessGroups: Equatable, Sendable {
                 ? "" : "; repeat for \(NameList.text(Array(others), max: Self.namedMax))")
     }
 
-    public func json(_ renewal: String) -> JSONValue {
-        [
-            "region": .string(self.region), "count": .integer(self.names.count),
-            "partitions": .array(self.names.prefix(1_000).map { .string($0) }),
-            "forMs": self.silentMilliseconds.map { .integer($0) } ?? .null,
-            "lost": .bool(self.isLost), "lostDisks": .array(self.lostDisks.map { .string($0) }),
-            "text": .string(self.text), "hint": self.isLost ? .string(self.wayOut(renewal)) : .null,
-        ]
+    public func status(renewal: String) -> LeaderlessStatus {
+        LeaderlessStatus {
+            ($0.region, $0.count) = (self.region, self.names.count)
+            ($0.partitions, $0.forMs) = (Array(self.names.prefix(1_000)), self.silentMilliseconds)
+            ($0.lost, $0.lostDisks) = (self.isLost, self.lostDisks)
+            ($0.text, $0.hint) = (self.text, self.isLost ? self.wayOut(renewal) : nil)
+        }
     }
 }

@@ -1,6 +1,7 @@
 import ClusterProcesses
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
 import JSON

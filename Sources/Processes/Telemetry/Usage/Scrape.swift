@@ -1,8 +1,9 @@
 import ClusterProcesses
 import ClusterReports
 import CommandKit
+public import ControlAPI
 import EventLoop
-public import JSON
+import JSON
 public import Primitives
 import Throttling
 import Topology
@@ -13,7 +14,7 @@ import Topology
 /// a rate shows its first requests too; what is unknown has no sample.
 public struct Scrape {
     /// As `atoll status` gets it.
-    public let status: JSONValue
+    public let status: ClusterStatus
     public let backlogs: [LagReport.Route: Backlog]
     public let totals: UsageTotals
     public let resources: [CapacityResource]
@@ -25,7 +26,7 @@ public struct Scrape {
     private typealias Subjects = [(subject: UsageSubject, counts: UsageCounts)]
 
     /// Of those that were removed nothing is told.
-    private var regions: [String] { self.status.list("regions").compactMap { $0["name"]?.string } }
+    private var regions: [String] { self.status.regions.map(\.name) }
 
     public var text: String {
         let regions = self.regions
@@ -39,96 +40,84 @@ public struct Scrape {
         self.writeCapacity(subjects, &page)
         self.writeRequests(subjects, &page)
         self.writeReplication(subjects, &page)
-        let reports = self.status.list("dax").map { CacheReport($0) }
+        let reports = (self.status.dax ?? []).map { CacheReport(JSONValue(encoding: $0)) }  // BRIDGE
         CacheMetrics(reports: reports, sights: self.caches).write(&page)
         return page.text
     }
 
     private func writeNodes(_ page: inout Exposition) {
-        let nodes = self.status.list("regions").flatMap { region in
-            region.list("nodes").map { node -> (labels: Exposition.Labels, json: JSONValue) in
-                let names = [region["name"], node["zone"], node["name"]].map { $0?.string ?? "" }
-                return ([("region", names[0]), ("zone", names[1]), ("node", names[2])], node)
+        let nodes = self.status.regions.flatMap { region in
+            region.nodes.map { node -> (labels: Exposition.Labels, node: ClusterStatus.Node) in
+                ([("region", region.name), ("zone", node.zone), ("node", node.name)], node)
             }
         }
         func each(
             _ name: String,
             _ kind: Exposition.Kind,
             _ help: String,
-            _ value: (JSONValue) -> JSONValue?
+            _ value: (ClusterStatus.Node) -> JSONValue?
         ) {
             page.begin(name, kind, help)
-            for node in nodes { page.sample(node.labels, value(node.json)) }
+            for (labels, node) in nodes { page.sample(labels, value(node)) }
         }
         each("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
-            $0["state"] == "ready" ? 1 : 0
+            $0.state == "ready" ? 1 : 0
         }
         each(
             "node_uncounted",
             .gauge,
             "1 if the node is running but does not report its usage counters."
         ) {
-            self.silent.contains($0["name"]?.string ?? "") ? 1 : 0
+            self.silent.contains($0.name) ? 1 : 0
         }
         each("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
-            $0["report"]?["residentBytes"]
+            $0.report.map { .integer($0.residentBytes) }
         }
         each("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
-            $0["report"]?["cpuMicroseconds"]?.uint64.map { .decimal($0, places: 6) }
+            $0.report.map { .decimal($0.cpuMicroseconds, places: 6) }
         }
         each(
             "node_groups_led",
             .gauge,
             "Raft groups (partitions and catalogs) that the node leads."
         ) {
-            $0["report"]?["groups"]?["leading"]
+            $0.report.map { .integer($0.groups.leading) }
         }
     }
 
     private func writeHosts(_ page: inout Exposition) {
-        let hosts = self.status.list("hosts").map {
-            (labels: [("host", $0["host"]?.string ?? "")] as Exposition.Labels, json: $0)
-        }
-        guard !hosts.isEmpty else { return }
-        func seconds(_ name: String, _ member: String, places: Int, _ help: String) {
+        guard let hosts = self.status.hosts, !hosts.isEmpty else { return }
+        func seconds(_ name: String, places: Int, _ help: String, _ value: (HostStatus) -> Int64?) {
             page.begin("host_\(name)_seconds", .gauge, help)
-            for (labels, json) in hosts {
-                guard let value = json[member]?.int else { continue }
-                let digits = JSONValue.decimal(UInt64(value.magnitude), places: places).numberText
-                page.sample(labels, digits.map { .number(value < 0 ? "-" + $0 : $0) })
+            for host in hosts {
+                guard let value = value(host) else { continue }
+                let digits = JSONValue.decimal(value.magnitude, places: places).numberText
+                page.sample([("host", host.host)], digits.map { .number(value < 0 ? "-" + $0 : $0) })
             }
         }
         seconds(
             "clock_offset",
-            "clockOffsetNs",
             places: 9,
             "Wall-clock offset of the host from the supervisor, in seconds."
-        )
-        seconds(
-            "clock_error",
-            "clockErrorNs",
-            places: 9,
-            "Error bound of the clock offset, in seconds."
-        )
+        ) { $0.clockOffsetNs }
+        seconds("clock_error", places: 9, "Error bound of the clock offset, in seconds.") {
+            $0.clockErrorNs.flatMap { Int64(exactly: $0) }
+        }
         seconds(
             "round_trip",
-            "roundTripUs",
             places: 6,
             "Round-trip time from the supervisor to the host, in seconds."
-        )
+        ) { $0.roundTripUs.flatMap { Int64(exactly: $0) } }
         page.begin("agent_heard", .gauge, "1 if the node's agent responds and accepts commands.")
-        for (labels, json) in hosts {
-            for agent in json.list("agents") {
-                let isHeard = agent["trouble"]?.string == nil
-                page.sample(labels + [("node", agent["node"]?.string ?? "")], isHeard ? 1 : 0)
+        for host in hosts {
+            for agent in host.agents {
+                page.sample([("host", host.host), ("node", agent.node)], agent.trouble == nil ? 1 : 0)
             }
         }
     }
 
     private func writeCluster(_ page: inout Exposition) {
-        let outages = self.status.list("regions").map {
-            (region: $0["name"]?.string ?? "", text: $0["outage"]?.string)
-        }
+        let outages = self.status.regions.map { (region: $0.name, text: $0.outage) }
         page.begin(
             "region_outage",
             .gauge,
@@ -146,12 +135,12 @@ public struct Scrape {
         for (region, text) in outages {
             page.sample([("region", region)], text == OutageWords.failsSome ? 1 : 0)
         }
-        let faults = self.status.list("faults")
+        let faults = self.status.faults
         page.begin("faults", .gauge, "Number of active faults.")
         page.sample([], .integer(faults.count))
         page.begin("fault_info", .gauge, "One series per active fault; always 1.")
         for fault in faults {
-            page.sample(["id", "kind", "title"].map { ($0, fault[$0]?.string ?? "") }, 1)
+            page.sample([("id", fault.id), ("kind", fault.kind), ("title", fault.title)], 1)
         }
     }
 
@@ -300,7 +289,7 @@ extension LagReport.Route {
 
 extension Telemetry {
     /// Combines the status with the latest counters, for Prometheus.
-    public func scrape(status: JSONValue) -> Scrape {
+    public func scrape(status: ClusterStatus) -> Scrape {
         Scrape(
             status: status,
             backlogs: self.changes.census.backlogs(now: self.cluster.loop.now),

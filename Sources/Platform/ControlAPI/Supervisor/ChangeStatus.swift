@@ -1,0 +1,111 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let change = Route<ChangeQuery, ChangeStatus?>(
+        .get,
+        "/v1/change",
+        "Reports a membership change; the response is null if there has been none."
+    )
+    public static let planChange = Route<ChangeSpec, ChangePlan>(
+        .post,
+        "/v1/plan",
+        "Reports what a membership change would do, without starting it."
+    )
+    public static let startChange = Route<ChangeSpec, ChangePlan>(
+        .post,
+        "/v1/change",
+        "Adds, removes or replaces nodes, or applies a topology file."
+    )
+}
+
+public struct ChangeQuery: Message {
+    /// Nil selects the latest change.
+    @Omitted public var id: String?
+    public init() {}
+}
+
+public struct ChangeSpec: Message {
+    /// `add`, `remove`, `replace` or `file`.
+    @Omitted public var kind: String?
+    /// For `add`; the default count is 1.
+    @Omitted public var region: String?
+    @Omitted public var count: Int?
+    @Omitted public var zone: String?
+    /// For `remove` and `replace`.
+    @Omitted public var node: String?
+    /// For `file`: its path, its contents, and whether new regions get replicas (the default).
+    @Omitted public var path: String?
+    @Omitted public var text: String?
+    @Omitted public var replicas: Bool?
+    public init() {}
+}
+
+/// What a change would do, which is also the details of the error if it has refusals.
+public struct ChangePlan: Message {
+    public struct Difference: Message {
+        public var what = ""
+        public var now = ""
+        public var wished = ""
+        public var steps = ""
+        public init() {}
+    }
+
+    public struct Refusal: Message {
+        public var reason = ""
+        public var wayOut = ""
+        public init() {}
+    }
+
+    public var differences: [Difference] = []
+    public var moves: [ChangeStatus.Moves] = []
+    public var refusals: [Refusal] = []
+    /// The change that is in progress.
+    public var change: ChangeStatus?
+    public init() {}
+}
+
+public struct ChangeStatus: Message {
+    /// The replicas that move within one region.
+    public struct Moves: Message {
+        public var region = ""
+        public var replicas = 0
+        /// The moves that the hash ring requires, and that an even distribution would.
+        public var byRing = 0
+        public var ideal = 0
+        public var moved = 0
+        public var left = 0
+        public var undone = 0
+        public var bytes: UInt64 = 0
+        public init() {}
+    }
+
+    public struct Node: Message {
+        public var name = ""
+        public var standing = ""
+        /// The node's replicas before the change and after it.
+        public var before: Int?
+        public var replicas: Int?
+        public var leads: Int?
+        public init() {}
+    }
+
+    public var id = 0
+    public var title = ""
+    /// `underWay`, `proving`, `done`, `unproved` or `failed`.
+    public var state = ""
+    /// Whether an earlier supervisor began the change, so that the counts are partial.
+    public var resumed = false
+    public var elapsedMs: UInt64 = 0
+    public var progress: [String] = []
+    public var waitsFor: [String] = []
+    public var failures: [String] = []
+    /// The joining nodes that a later request removed.
+    public var calledBack: [String] = []
+    public var moves: [Moves] = []
+    public var nodes: [Node] = []
+    public var proof: [Measurement] = []
+    public init() {}
+
+    public var isInProgress: Bool { self.state == "underWay" || self.state == "proving" }
+}

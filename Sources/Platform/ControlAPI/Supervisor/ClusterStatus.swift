@@ -1,0 +1,155 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let status = Route<NoParameters, ClusterStatus>(
+        .get,
+        "/v1/status",
+        "Reports the regions, nodes, faults and latest events."
+    )
+    public static let shutdown = Route<NoParameters, Shutdown>(
+        .post,
+        "/v1/shutdown",
+        "Begins to stop the cluster."
+    )
+
+    public struct Shutdown: Message {
+        public var stopping = true
+        public init() {}
+    }
+}
+
+/// The state of a cluster; the omitted members are absent only from earlier versions.
+public struct ClusterStatus: Message {
+    public struct Region: Message {
+        public var name = ""
+        public var port: UInt16 = 0
+        /// How a fault makes the region's endpoint fail.
+        public var outage: String?
+        public var nodes: [Node] = []
+        /// The IDs of the Raft groups that have no leader; zero is the catalog.
+        public var unled: [UInt64] = []
+        /// The tables that the region last reported.
+        public var tables: [String] = []
+        public init() {}
+    }
+
+    public struct Node: Message {
+        public var name = ""
+        public var zone = ""
+        public var port: UInt16 = 0
+        public var pid: Int32?
+        /// `joining`, `member` or `leaving`.
+        public var standing = ""
+        public var state = ""
+        public var wiped = false
+        public var lastExit: String?
+        /// Nil if the node does not respond.
+        public var report: NodeAPI.Status?
+        public var copies: RebuildProgress?
+        public init() {}
+    }
+
+    public struct Gateway: Message {
+        /// `starting`, `ready`, `silent` or `dead`.
+        public var state = ""
+        public var pid: Int32?
+        public var port: UInt16 = 0
+        public var restarts = 0
+        public var lastEnd: Exit?
+        public var nextStartMs: UInt64?
+        /// Absent if the gateway does not respond, and null if it exports no spans.
+        @IfPresent public var traces: NodeAPI.TraceStatus??
+        public init() {}
+    }
+
+    public struct Exit: Message {
+        public var how = ""
+        public var agoMs: UInt64 = 0
+        public var inARow = 0
+        public init() {}
+    }
+
+    /// A pair of hosts that cannot connect, and one pair of their nodes that shows it.
+    public struct Cut: Message {
+        public var from = ""
+        public var to = ""
+        public var source = ""
+        public var target = ""
+        public var port = 0
+        public init() {}
+    }
+
+    public struct StrongTable: Message {
+        public var table = ""
+        public var partitions = 0
+        public var regions: [StrongRegion] = []
+        public init() {}
+    }
+
+    public struct StrongRegion: Message {
+        public var region = ""
+        /// `replica` or `witness`.
+        public var role = ""
+        public var state = ""
+        public var leads: Int?
+        public var entriesBehind: UInt64?
+        public init() {}
+    }
+
+    public struct Event: Message {
+        public var agoMs: UInt64 = 0
+        public var text = ""
+        public init() {}
+    }
+
+    public var cluster = ""
+    public var phase = ""
+    /// The path of the topology file.
+    public var topology = ""
+    @Omitted public var hosts: [HostStatus]?
+    @Omitted public var cuts: [Cut]?
+    public var uptimeMs: UInt64 = 0
+    public var gatewayPort: UInt16 = 0
+    @Omitted public var scheme: String?
+    @Omitted public var gatewayRuns: Bool?
+    public var gateway = Gateway()
+    public var regions: [Region] = []
+    @Omitted public var dax: [DaxClusterStatus]?
+    public var programs: [ProgramStatus] = []
+    /// The latest membership change.
+    public var change: ChangeStatus?
+    public var route: GatewayAPI.Routing?
+    /// The factor by which long timeouts are accelerated.
+    @Omitted public var time: UInt64?
+    @Omitted public var strong: [StrongTable]?
+    public var stranded: JSONValue = []  // BRIDGE
+    public var leaderless: [LeaderlessStatus] = []
+    public var shortStreams: JSONValue = []  // BRIDGE
+    public var faults: [FaultStatus] = []
+    public var events: [Event] = []
+    public init() {}
+
+    /// The nodes of all regions.
+    public var nodes: [Node] { self.regions.flatMap(\.nodes) }
+}
+
+/// A host of an attached cluster.
+public struct HostStatus: Message {
+    public struct Agent: Message {
+        public var node = ""
+        public var port: UInt16 = 0
+        /// Why the agent does not accept commands.
+        public var trouble: String?
+        public var heardAgoMs: UInt64?
+        public init() {}
+    }
+
+    public var host = ""
+    public var agents: [Agent] = []
+    public var roundTripUs: UInt64?
+    /// The offset of the host's wall clock from the supervisor's, and its error bound.
+    public var clockOffsetNs: Int64?
+    public var clockErrorNs: UInt64?
+    public init() {}
+}
