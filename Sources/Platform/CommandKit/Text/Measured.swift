@@ -1,3 +1,4 @@
+public import ControlAPI
 public import JSON
 
 /// A number of which perhaps only a bound is known, or nothing.
@@ -66,6 +67,12 @@ public enum Measured: Equatable, Sendable {
         ]
     }
 
+    /// Reads the three members in which the control API sends a measurement.
+    public init(exact: UInt64?, least: UInt64?, most: UInt64?) {
+        self =
+            exact.map { .exact($0) } ?? most.map(Self.atMost) ?? least.map(Self.atLeast) ?? .unknown
+    }
+
     /// Reads what ``members(_:)`` wrote.
     public init(_ name: String, of json: JSONValue) {
         if let value = json[name]?.uint64 {
@@ -77,5 +84,28 @@ public enum Measured: Equatable, Sendable {
         } else {
             self = .unknown
         }
+    }
+}
+
+extension SupervisorAPI.BacklogBounds {
+    public var changes: Measured {
+        Measured(
+            exact: self.backlogChanges,
+            least: self.backlogChangesMin,
+            most: self.backlogChangesMax
+        )
+    }
+
+    public var bytes: Measured {
+        Measured(exact: self.backlogBytes, least: self.backlogBytesMin, most: self.backlogBytesMax)
+    }
+
+    /// The age of the oldest change, in microseconds.
+    public var age: Measured {
+        Measured(
+            exact: self.watermarkAgeUs,
+            least: self.watermarkAgeUsMin,
+            most: self.watermarkAgeUsMax
+        )
     }
 }

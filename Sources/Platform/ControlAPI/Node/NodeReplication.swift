@@ -183,6 +183,8 @@ extension NodeAPI {
         public struct Transaction: Message {
             public var id = ""
             public var writes = 0
+            /// How many of the writes lost a conflict; only the supervisor sets this.
+            @Omitted public var lost: Int?
             public init() {}
         }
     }

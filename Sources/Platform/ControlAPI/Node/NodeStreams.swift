@@ -1,4 +1,5 @@
 import HTTP
+public import JSON
 
 extension NodeAPI {
     public static let streams = Route<NoParameters, Streams>(
@@ -110,6 +111,8 @@ extension NodeAPI {
         public var atNs: UInt64 = 0
         public var tookNs: UInt64 = 0
         public var error: String?
+        /// Only the supervisor sets this.
+        @Omitted public var region: String?
         public init() {}
     }
 }

@@ -63,8 +63,9 @@ extension NodeAPI {
         }
 
         public struct Throttles: Message {
-            public var use = ""
-            public var cause = ""
+            /// The raw values of `CapacityUse` and `ThrottleCause`.
+            public var use: UInt8 = 0
+            public var cause: UInt8 = 0
             public var count: UInt64 = 0
             public init() {}
         }

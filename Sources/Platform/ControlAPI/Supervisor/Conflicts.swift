@@ -1,0 +1,73 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let conflicts = Route<ConflictsRequest, Conflicts>(
+        .get,
+        "/v1/conflicts",
+        "Lists the latest writes that lost to another region's write."
+    )
+    public static let conflict = Route<ConflictRequest, Conflict>(
+        .get,
+        "/v1/conflicts/{id}",
+        "Reports one conflict."
+    )
+
+    public struct ConflictsRequest: Message {
+        /// The default is 50.
+        @Omitted public var limit: Int?
+        public init() {}
+    }
+
+    public struct ConflictRequest: Message {
+        public var id = ""
+        public init() {}
+    }
+
+    public struct Conflicts: Message {
+        public var conflicts: [Conflict] = []
+        public var total = 0
+        /// Whether older conflicts were discarded.
+        public var forgotten = false
+        /// The regions whose conflict logs cannot all be read.
+        public var silent: [String] = []
+        public init() {}
+    }
+
+    public struct Conflict: Message {
+        public var id = ""
+        public var table = ""
+        public var key = JSONValue.null
+        /// `concurrent` or `skew-inversion`.
+        public var relation = ""
+        public var decidedAtNs: UInt64 = 0
+        public var decidedIn: [String] = []
+        public var marginNs: UInt64 = 0
+        public var winner = NodeAPI.Conflict.Write()
+        public var loser = NodeAPI.Conflict.Write()
+        public var differences: [Difference] = []
+        /// Older names for the kind and the item of ``loser``.
+        public var loserKind: String?
+        public var loserItem: JSONValue?
+        public var wrongClock: WrongClock?
+        public init() {}
+
+        /// An attribute's value in each item; null if the item lacks it.
+        public struct Difference: Message {
+            public var attribute = ""
+            public var won = JSONValue.null
+            public var lost = JSONValue.null
+            public init() {}
+        }
+
+        public struct WrongClock: Message {
+            public var region: String?
+            /// Empty means all nodes of the region.
+            public var nodes: [String] = []
+            public var leadNs = 0
+            /// Whether ``leadNs`` is only a lower bound.
+            public var isLeast = false
+            public init() {}
+        }
+    }
+}

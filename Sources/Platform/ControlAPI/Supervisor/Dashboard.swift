@@ -1,0 +1,81 @@
+import HTTP
+
+extension SupervisorAPI {
+    public static let filmSize = Route<NoParameters, FilmSize>(
+        .get,
+        "/v1/film/size",
+        "Reports the memory that the timeline, conflicts and metrics take."
+    )
+    public static let createSample = Route<NoParameters, Sample>(
+        .post,
+        "/v1/sample",
+        "Creates the sample table in a cluster without tables."
+    )
+    public static let writeSample = Route<SampleWrite, SampleWritten>(
+        .put,
+        "/v1/sample",
+        "Writes the sample item in one region."
+    )
+    public static let showExperiment = Route<ExperimentProgress, Acknowledgment>(
+        .put,
+        "/v1/experiment",
+        "Shows the progress of an experiment on the dashboard."
+    )
+
+    public struct FilmSize: Message {
+        public var bytes = 0
+        public var conflictBytes = 0
+        public var metricBytes: Int?
+        public init() {}
+    }
+
+    public struct Sample: Message {
+        public var table = ""
+        /// `absent`, `making`, `there` or `unneeded`.
+        public var state = ""
+        public var regions: [Region] = []
+        public init() {}
+
+        public struct Region: Message {
+            public var value: String?
+            public var isKnown = false
+            public init() {}
+        }
+    }
+
+    public struct SampleWrite: Message {
+        public var region = ""
+        public var value = ""
+        public init() {}
+    }
+
+    public struct SampleWritten: Message {
+        public var status = 200
+        public var tookUs: UInt64 = 0
+        public init() {}
+    }
+
+    public struct ExperimentProgress: Message {
+        public var title = ""
+        /// The final states are `held`, `broken` and `undecided`.
+        public var state = ""
+        /// On the machine's monotonic clock.
+        public var faultAtNs: UInt64?
+        public var isServed: Bool?
+        public var unserved: [String] = []
+        public var waiting: UInt64?
+        public var expectations: [Expectation] = []
+        /// The command that replays the run, which also identifies it.
+        public var again = ""
+        public init() {}
+
+        public struct Expectation: Message {
+            public var text = ""
+            public var limit = ""
+            public var measured: String?
+            public var previous: String?
+            public var result = ""
+            public init() {}
+        }
+    }
+}
