@@ -5,6 +5,7 @@ import json
 import re
 import shlex
 import time
+import urllib.parse
 import warnings
 
 from .cluster import Cluster
@@ -34,7 +35,8 @@ class Atoll(Cluster):
     def born(self):
         """The beginning of the clock by which the cluster tells what happened."""
         # An answer is older than it is read, never younger: the earliest is the nearest.
-        return min(-self.json("status")["uptimeMs"] / 1000 + time.time() for _ in range(3))
+        return min(
+            -self._request("GET", "/v1/status")["uptimeMs"] / 1000 + time.time() for _ in range(3))
 
     def run(self, *words):
         """What a command prints, given as a line or word by word; raises when it fails."""
@@ -106,14 +108,27 @@ class Atoll(Cluster):
         """Breaks what `atoll fault LINE` would; heals after the `with`, or after the test."""
         if self.tables.missing() and not self.faults():
             self.tables.stock_up()
-        return Fault(self, self.json("fault", *shlex.split(line)))
+        words = shlex.split(line)
+        if "/v1/faults/parse" in self._request("GET", "/v1")["POST"]:
+            request = self._request("POST", "/v1/faults/parse", {"words": words})
+            if not (request["kind"] == "restart" and request.get("wipe")):
+                return Fault(self, self._request("POST", "/v1/faults", request))
+        # The command waits until erased nodes are rebuilt, and works with earlier binaries.
+        return Fault(self, self.json("fault", *words))
 
     def faults(self):
         """The ids of all that are in force."""
-        return [fault["id"] for fault in self.json("faults")["faults"]]
+        return [fault["id"] for fault in self._request("GET", "/v1/faults")["faults"]]
 
     def heal(self, id):
         """Heals one fault, unless it is over."""
+        faults = self._request("GET", "/v1/faults")["faults"]
+        if not any(fault["id"] == id and fault["wipes"] for fault in faults):
+            with contextlib.suppress(AtollError):
+                self._request("POST", "/v1/heal", {"id": id})
+            if id not in self.faults():
+                return
+        # The command waits until erased nodes are rebuilt, and explains why a heal fails.
         done = self.call("heal", id)
         if done.returncode and id in self.faults():
             raise AtollError(done.stdout + done.stderr)
@@ -124,13 +139,19 @@ class Atoll(Cluster):
             if id not in self.held:
                 self.heal(id)
         if not self.held and any(node["pid"] is None for node in self.state["nodes"]):
-            self.run("heal", "--all")
+            self._request("DELETE", "/v1/faults")
 
     # Regions
 
     def converged(self, table=None, timeout=30):
         """Waits until all regions hold the same; raises with the keys that differ."""
-        done = self.call("diff", *([table] if table else []), "--wait", f"{timeout}s")
+        query = {"waitMs": round(float(timeout) * 1000), **({"table": table} if table else {})}
+        target = "/v1/diff?" + urllib.parse.urlencode(query)
+        with contextlib.suppress(AtollError):
+            if self._request("GET", target, wait=float(timeout))["result"] == "equal":
+                return
+        # The command compares once more, and puts the difference into words.
+        done = self.call("diff", *([table] if table else []), "--wait", "0s")
         if done.returncode:
             lines = (done.stdout + done.stderr).splitlines()
             told = [line for line in lines if not ALIKE.search(line)]

@@ -7,7 +7,7 @@ import random
 import subprocess
 import time
 
-from . import environment, program
+from . import api, environment, program
 from .program import AtollError
 
 __tracebackhide__ = True
@@ -85,8 +85,7 @@ class Cluster:
 
     def call(self, *words):
         """Any command of `atoll` on this cluster, with its exit status and all that it printed."""
-        if self.process.poll() is not None:
-            raise AtollError(f"the cluster has stopped:\n{self.log}")
+        self._check_running()
         return subprocess.run(
             [self.program, *words], env=self.settings, stdin=subprocess.DEVNULL,
             capture_output=True, text=True)
@@ -100,6 +99,15 @@ class Cluster:
 
     def json(self, *words):
         return json.loads(self.run(*words, "--json"))
+
+    def _request(self, method, target, body=None, wait=0):
+        """The response of a route of the HTTP API; raises when it fails."""
+        self._check_running()
+        return api.request(self.state["controlPort"], method, target, body, wait)
+
+    def _check_running(self):
+        if self.process.poll() is not None:
+            raise AtollError(f"the cluster has stopped:\n{self.log}")
 
     # Facts
 

@@ -17,7 +17,7 @@ def tell(atoll, failed_at):
 
 def happened(atoll):
     """Faults, heals and deaths, each with its time."""
-    status = atoll.json("status")
+    status = atoll._request("GET", "/v1/status")
     now = atoll.born + status["uptimeMs"] / 1000
     events = [(now - event["agoMs"] / 1000, event["text"]) for event in status["events"]]
     faults = [
@@ -29,7 +29,7 @@ def happened(atoll):
 
 def lost(atoll):
     """Writes that lost to another region's write."""
-    conflicts = atoll.json("conflicts", "--limit", str(CONFLICTS_MAX))["conflicts"]
+    conflicts = atoll._request("GET", f"/v1/conflicts?limit={CONFLICTS_MAX}")["conflicts"]
     times = [(conflict["decidedAtNs"] / 1e9, conflict) for conflict in conflicts]
     return [(at, sentence(conflict)) for at, conflict in times if at >= atoll.since]
 
