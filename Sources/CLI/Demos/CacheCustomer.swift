@@ -1,7 +1,7 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
-import JSON
 import Primitives
 
 /// A program that goes through a cache of one node, and what that holds for it.
@@ -18,16 +18,8 @@ import Primitives
 
     /// Of the item that was used last; nil when there is none, or no answer.
     func entry() async -> (age: Nanoseconds, left: Nanoseconds)? {
-        let page = HTTPClient.Request(
-            "GET",
-            "/_atoll/entries?limit=1",
-            port: self.port,
-            timeoutMilliseconds: 2_000
-        )
-        let entry = try? await self.http.send(page).get().json?.list("entries").first
-        guard let age = entry?["ageNs"]?.uint64, let left = entry?["leftNs"]?.uint64 else {
-            return nil
-        }
-        return (age, left)
+        let page = await self.http.call(DaxNodeAPI.entries, .init { $0.limit = 1 }, port: self.port)
+        guard let entry = page?.entries.first, let left = entry.leftNs else { return nil }
+        return (entry.ageNs, left)
     }
 }

@@ -1,23 +1,23 @@
 import CommandKit
+public import ControlAPI
 public import JSON
 
 extension Picture {
-    /// Adds what the cluster says of faults in force (`GET /v1/faults`).
+    /// Adds the active faults.
     ///
     /// A fault's title is the command that made it: `partition us-east-1 ⇄ eu-west-1`.
-    public mutating func show(faults: JSONValue) {
-        for fault in faults.list("faults")
-        where fault["healing"]?.bool != true && fault["active"]?.bool != false {
-            let words = (fault["title"]?.string ?? "").split(separator: " ").map(String.init)
+    public mutating func show(faults: [FaultStatus]) {
+        for fault in faults where !fault.healing && fault.active != false {
+            let words = fault.title.split(separator: " ").map(String.init)
             let joins = [self.left, self.right].allSatisfy { region in
                 words.contains { $0 == region.id || $0.hasPrefix(region.id + "-") }
             }
-            switch fault["kind"]?.string {
-            case "partition" where joins: self.line.trouble = "cut"
-            case "slow" where joins: self.line.trouble = "slow"
-            case "region-down":
+            switch FaultSpec.Kind(rawValue: fault.kind) {
+            case .partition where joins: self.line.trouble = "cut"
+            case .slow where joins: self.line.trouble = "slow"
+            case .regionDown:
                 self.trouble(words.dropFirst(2).joined(separator: " "), in: words[1])
-            case "clock":
+            case .clock:
                 self.trouble("clock " + words.dropFirst(2).joined(separator: " "), in: words[1])
             default: break
             }

@@ -1,5 +1,6 @@
 import Audit
 import CommandKit
+import ControlAPI
 import EventLoop
 import JSON
 import Primitives
@@ -139,14 +140,14 @@ struct AuditCommand {
         if Files.exists(path + ".1") {
             self.console.error("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
         }
-        guard let trail = (try? self.house.knock())?["trail"] else { return }
-        if let lost = trail["lost"]?.int, lost > 0 {
-            self.console.error("up to \(lost) calls are missing: \(trail["failure"]?.string ?? "")")
+        guard let trail = (try? self.house.knock())?.trail else { return }
+        if trail.lost > 0 {
+            self.console.error("up to \(trail.lost) calls are missing: \(trail.failure ?? "")")
         }
-        if let count = trail["strangersLeftOut"]?.int, count > 0 {
+        if trail.strangersLeftOut > 0 {
             self.console.error(
-                "\(count) more unauthenticated calls were rejected; only ten per second are "
-                    + "recorded"
+                "\(trail.strangersLeftOut) more unauthenticated calls were rejected; only ten per "
+                    + "second are recorded"
             )
         }
     }

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import JSON
 import Topology
 
@@ -9,23 +10,19 @@ struct ExplainCommand {
     let console: Console
 
     func run() throws(ClusterError) -> Int32 {
-        let told = try self.house.ask(try self.question())
-        if self.command.has("--json") {
-            self.console.print(told)
-        } else {
-            self.console.print(self.text(told))
-        }
+        let (told, json) = try self.house.call(GatewayAPI.explain, try self.question())
+        self.console.print(json, for: self.command, or: self.text(told))
         if self.house.settings?.policies == .ignored {
             self.console.error(
                 "this cluster enforces no policies",
                 hint: House.hint("policies: enforced")
             )
         }
-        return told["allowed"]?.bool == true ? ExitCode.done : ExitCode.failed
+        return told.allowed ? ExitCode.done : ExitCode.failed
     }
 
-    private func question() throws(ClusterError) -> JSONValue {
-        var question: JSONValue = ["ask": "explain"]
+    private func question() throws(ClusterError) -> GatewayAPI.AuthRequest {
+        var question = GatewayAPI.AuthRequest { $0.ask = "explain" }
         let (operation, name) = (self.command.positional(0), self.command.value("--as"))
         guard operation != nil || name != nil else { return question }
         guard let operation, let name else {
@@ -35,12 +32,11 @@ struct ExplainCommand {
                     #"For example: atoll policy explain Scan '{"TableName": "orders"}' --as alice"#
             )
         }
-        question["as"] = .string(name)
-        question["operation"] = .string(operation)
-        question["region"] = self.command.value("--region").map { .string($0) }
+        (question.as, question.operation) = (name, operation)
+        question.region = self.command.value("--region")
         guard let request = self.command.positional(1) else { return question }
         guard request.hasPrefix("{") else {
-            question["request"] = try JSONValue(file: request, bytesMax: 8 << 20)
+            question.request = try JSONValue(file: request, bytesMax: 8 << 20)
             return question
         }
         guard let json = try? JSONValue(parsing: Array(request.utf8)) else {
@@ -49,49 +45,49 @@ struct ExplainCommand {
                 hint: "Use the request format of the DynamoDB API."
             )
         }
-        question["request"] = json
+        question.request = json
         return question
     }
 
-    private func text(_ told: JSONValue) -> String {
+    private func text(_ told: GatewayAPI.Explanation) -> String {
         let style = self.console.style
-        let verdict = told["allowed"]?.bool == true ? style.green("allowed") : style.red("denied")
+        let verdict = told.allowed ? style.green("allowed") : style.red("denied")
         var lines = [
-            "\(verdict): \(told.line("operation")) in \(told.line("region")) by "
-                + told.line("principal")
+            "\(verdict): \(line(told.operation)) in \(line(told.region)) by "
+                + line(told.principal)
         ]
-        let needs = told.list("needs")
+        let needs = told.needs
         // Of a transaction's hundred members those matter that are refused.
-        let refused = needs.filter { $0["allowed"]?.bool != true }
+        let refused = needs.filter { !$0.allowed }
         let shown = refused.isEmpty ? needs : refused
         for need in shown.prefix(Self.needsMax) { lines += [""] + self.lines(of: need) }
         if shown.count > Self.needsMax {
             lines += ["", "and \(shown.count - Self.needsMax) more; all: --json"]
         }
-        if refused.isEmpty, told["refusal"]?.string != nil {
-            lines += ["", "but: " + told.line("refusal")]
+        if refused.isEmpty, let refusal = told.refusal {
+            lines += ["", "but: " + line(refusal)]
         }
         return lines.joined(separator: "\n") + "\n"
     }
 
     private static let needsMax = 8
 
-    private func lines(of need: JSONValue) -> [String] {
+    private func lines(of need: GatewayAPI.Explanation.Need) -> [String] {
         let style = self.console.style
-        var lines = ["  \(style.bold(need.line("action"))) on \(need.line("resource"))"]
-        for key in need["keys"]?.members ?? [] {
+        var lines = ["  \(style.bold(line(need.action))) on \(line(need.resource))"]
+        for key in need.keys.members ?? [] {
             let values = (key.value.array ?? []).compactMap(\.string).joined(separator: ", ")
             lines.append(
                 style.dim("    \(key.name) = \(CellText.fitted(CellText.line(values), to: 200))")
             )
         }
-        let isAllowed = need["allowed"]?.bool == true
-        if let statement = need["decidedBy"], statement != .null {
+        let isAllowed = need.allowed
+        if case let statement?? = need.decidedBy {
             lines.append(
                 "    \(isAllowed ? style.green("allowed") : style.red("denied")) by "
                     + Self.name(statement)
             )
-        } else if need["overBudget"]?.bool == true {
+        } else if need.overBudget == true {
             lines.append(
                 "    \(style.red("not allowed")): the policies exceed the evaluation limit"
             )
@@ -99,28 +95,26 @@ struct ExplainCommand {
             lines.append("    \(style.green("allowed")): the root user needs no policy")
         } else {
             lines.append(
-                "    \(style.red("not allowed")) by any \(need.line("nothingAllowsIn")) policy"
+                "    \(style.red("not allowed")) by any \(line(need.nothingAllowsIn)) policy"
             )
         }
         return lines
-            + need.list("statements").map { statement in
-                let mark = statement["applies"]?.bool == true ? "applies" : "does not apply"
+            + need.statements.map { statement in
+                let mark = statement.applies == true ? "applies" : "does not apply"
                 return
-                    "      \(statement.line("effect")) \(Self.name(statement)) \(mark): "
-                    + statement.line("reason")
+                    "      \(line(statement.effect)) \(Self.name(statement)) \(mark): "
+                    + line(statement.reason)
             }
     }
 
     /// `identity policy own-items, Statement[0] (OwnItems)`.
-    private static func name(_ statement: JSONValue) -> String {
-        let type = statement.line("type")
-        let policy = ["resource", "boundary"].contains(type) ? "" : " " + statement.line("policy")
-        let sid = statement["sid"]?.string == nil ? "" : " (\(statement.line("sid")))"
-        return "\(type) policy\(policy), Statement[\(statement["statement"]?.int ?? 0)]\(sid)"
+    private static func name(_ statement: GatewayAPI.Explanation.Statement) -> String {
+        let type = line(statement.type)
+        let policy = ["resource", "boundary"].contains(type) ? "" : " " + line(statement.policy)
+        let sid = statement.sid.map { " (\(line($0)))" } ?? ""
+        return "\(type) policy\(policy), Statement[\(statement.statement)]\(sid)"
     }
 }
 
-extension JSONValue {
-    /// A member's text, with nothing in it that moves a cursor.
-    fileprivate func line(_ name: String) -> String { CellText.line(self[name]?.string ?? "") }
-}
+/// Returns the text without characters that move the cursor.
+private func line(_ text: String?) -> String { CellText.line(text ?? "") }

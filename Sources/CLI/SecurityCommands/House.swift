@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import HTTP
 import HTTPClient
@@ -33,25 +34,30 @@ struct House {
     /// Has the gateway read the keys again, and says how its door stands; nil when none runs.
     ///
     /// - Throws: when one runs and does not answer.
-    func knock() throws(ClusterError) -> JSONValue? {
+    func knock() throws(ClusterError) -> GatewayAPI.AuthStatus? {
         guard self.state != nil, self.settings?.hasDoor != false else { return nil }
-        return try self.ask([:])
+        return try self.call(GatewayAPI.authStatus, .init()).value
     }
 
-    func ask(_ question: JSONValue) throws(ClusterError) -> JSONValue {
+    /// Calls a route of the gateway; `json` is the response as it was sent.
+    func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request
+    ) throws(ClusterError) -> (value: Response, json: JSONValue) {
         guard let port = self.state?.gatewayPort else {
             throw ClusterError("the cluster is not running", hint: "Start it: atoll up")
         }
-        let request = HTTPRequestBuilder.control("POST", "/_atoll/door", host: "127.0.0.1")
-        let answer = try? BlockingConnection(port: port)
-            .exchange(request.bytes(body: question.serialized()), 10_000)
-        guard let answer else {
-            throw ClusterError("the gateway is not responding", hint: "See why: atoll status")
-        }
-        guard answer.status != 200 else { return answer.json }
+        let (target, body) = route.encode(request)
+        let bytes = HTTPRequestBuilder.control(route.method.name, target, host: "127.0.0.1")
+            .bytes(body: body?.serialized() ?? [])
+        guard let (status, json) = try? BlockingConnection(port: port).exchange(bytes, 10_000)
+        else { throw ClusterError("the gateway is not responding", hint: "See why: atoll status") }
+        if status == 200, let value: Response = try? json.decoded() { return (value, json) }
         throw ClusterError(
-            answer.json["error"]?.string ?? "the gateway returned status \(answer.status)",
-            hint: answer.status == 409 ? Self.hint("policies: enforced") : ""
+            status == 200
+                ? "cannot read the gateway's response; it may run another version of Atoll"
+                : APIError(status: status, body: json, from: "the gateway").message,
+            hint: status == 409 ? Self.hint("policies: enforced") : ""
         )
     }
 

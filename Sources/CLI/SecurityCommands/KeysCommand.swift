@@ -1,6 +1,7 @@
 import Authorization
 import Ciphers
 import CommandKit
+import ControlAPI
 import IAMPolicy
 import JSON
 import Primitives
@@ -262,7 +263,7 @@ struct KeysCommand {
 
     /// When it returns, the file is in force; says so where nothing goes by it.
     private func tellGateway() throws(ClusterError) {
-        if let fault = try self.house.knock()?["keysFault"]?.string {
+        if let fault = try self.house.knock()?.keysFault {
             throw ClusterError("the gateway rejected \(self.store.path): \(fault)", hint: "")
         }
         guard let settings = self.house.settings else { return }

@@ -1,5 +1,6 @@
 import Ciphers
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import HTTP
@@ -115,30 +116,37 @@ final class JobContext {
         return answer
     }
 
-    /// Posts to a control page of each node of a region; those that say yes, and what they say.
-    func postToAll(_ page: String, _ body: JSONValue, in region: String)
-        -> [(port: UInt16, json: JSONValue)]
-    {
+    /// Calls a route on each node of a region, and returns the successful responses.
+    func callAll<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request,
+        in region: String
+    ) -> [(port: UInt16, response: Response)] {
         self.ports(of: region).compactMap { port in
             // A frozen node would cost each round all its patience.
             guard self.silentUntil[port] ?? .zero <= self.now else { return nil }
             let start = self.now
-            let answer = self.post(page, body, port, milliseconds: 1_000)
+            let answer = self.call(route, request, port, milliseconds: 1_000)
             if answer == nil, self.now.since(start) > .milliseconds(900) {
                 self.silentUntil[port] = self.now + .seconds(3)
             }
-            return answer.flatMap { $0.status == 200 ? (port, $0.json) : nil }
+            return (try? answer?.get()).map { (port, $0) }
         }
     }
 
-    func post(
-        _ page: String,
-        _ body: JSONValue,
+    /// Calls a route on one node; nil if there is no response that fits the route's type.
+    func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request,
         _ port: UInt16,
         milliseconds: Int
-    ) -> (status: Int, json: JSONValue)? {
-        let builder = HTTPRequestBuilder.control("POST", "/_atoll/" + page, host: "127.0.0.1")
-        return self.exchange(builder.bytes(body: body.serialized()), port, milliseconds)
+    ) -> Result<Response, APIError>? {
+        let (target, body) = route.encode(request)
+        let bytes = HTTPRequestBuilder.control(route.method.name, target, host: "127.0.0.1")
+            .bytes(body: body?.serialized() ?? [])
+        guard let (status, json) = self.exchange(bytes, port, milliseconds) else { return nil }
+        guard status != 200 else { return try? .success(json.decoded()) }
+        return .failure(APIError(status: status, body: json, from: "a node"))
     }
 
     private func exchange(

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import DataCommands
 import JSON
 import Testing
@@ -46,18 +47,21 @@ import Testing
 
     @Test("the list tells what limits retention, why work failed, and what nobody knows")
     func list() throws {
-        let text = """
-            {"limitBytes": 4000000, "windows": [
-              {"table": "full", "region": "r", "days": 35, "limitedBy": "bytes", "bytes": 3900000},
-              {"table": "far", "region": "r", "latestNs": 1000000000, "trouble": "r is silent"},
-              {"table": "new", "region": "r", "days": 1, "earliestNs": null, "bytes": null}],
-             "jobs": [
-              {"kind": "restore", "table": "t", "status": "failed",
-               "failure": {"code": "Damaged", "message": "a checksum is wrong"}},
-              {"kind": "import", "table": "u", "status": "running", "attempts": 2,
-               "progress": {"items": 70, "bytes": 25, "total": 100}}]}
-            """
-        let shown = BackupsView(try JSONValue(parsing: Array(text.utf8)), .plain).text
+        var list = BackupList { $0.limitBytes = 4_000_000 }
+        list.windows = [
+            .init { ($0.table, $0.days, $0.limitedBy, $0.bytes) = ("full", 35, "bytes", 3_900_000) },
+            .init { ($0.table, $0.latestNs, $0.trouble) = ("far", 1_000_000_000, "r is silent") },
+            .init { ($0.table, $0.region, $0.days) = ("new", "r", 1) },
+        ]
+        let failure = BackupList.Failure {
+            ($0.code, $0.message) = ("Damaged", "a checksum is wrong")
+        }
+        let progress: JSONValue = ["items": 70, "bytes": 25, "total": 100]
+        list.jobs = [
+            .init { ($0.kind, $0.status, $0.failure) = ("restore", "failed", failure) },
+            .init { ($0.status, $0.attempts, $0.progress) = ("running", 2, progress) },
+        ]
+        let shown = BackupsView(list, .plain).text
             .split(separator: " ").joined(separator: " ")
         for part in [
             "3.9 MB less than 35 days: backup-limit is 4.0 MB\n", "new r not yet ? ? ? 1 day\n",

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import DataCommands
 import Demos
 import Experiments
@@ -26,7 +27,7 @@ import Testing
     @Test("faults and what waits are shown where they are") func broken() throws {
         var picture = Self.regions
         picture.right.rows[0].value = nil
-        picture.show(faults: try JSONValue(parsing: Array(Self.faults.utf8)))
+        picture.show(faults: Self.faults)
         picture.show(lag: try JSONValue(parsing: Array(Self.lag.utf8)))
         let lines = """
             ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
@@ -37,15 +38,15 @@ import Testing
         #expect(picture.lines(.plain).joined(separator: "\n") == lines)
     }
 
-    private static let faults = """
-        {"faults": [
-          {"kind": "partition", "title": "partition us-east-1 ⇄ eu-west-1", "healing": false},
-          {"kind": "slow", "title": "slow us-east-1-a → us-east-1-b latency 1s", "healing": false},
-          {"kind": "clock", "title": "clock us-east-1 +2s", "healing": false},
-          {"kind": "region-down", "title": "region-down eu-west-1 silent", "healing": false},
-          {"kind": "slow", "title": "slow us-east-1 ⇄ eu-west-1 latency 1s", "healing": true}
-        ]}
-        """
+    private static let faults = [
+        ("partition us-east-1 ⇄ eu-west-1", false),
+        ("slow us-east-1-a → us-east-1-b latency 1s", false),
+        ("clock us-east-1 +2s", false), ("region-down eu-west-1 silent", false),
+        ("slow us-east-1 ⇄ eu-west-1 latency 1s", true),
+    ].map { (title: String, healing: Bool) in
+        let kind = String(title.prefix { $0 != " " })
+        return FaultStatus { ($0.kind, $0.title, $0.healing) = (kind, title, healing) }
+    }
 
     private static let lag = """
         {"lag": [

@@ -1,3 +1,4 @@
+import ControlAPI
 import Dashboard
 import JSON
 import Testing
@@ -97,20 +98,25 @@ private final class Hands {
         // The answer to an earlier key comes late.
         self.hands.state.answered(1, 200, [:])
         #expect(self.hands.screen.deed?.state == .asked)
-        let proof: JSONValue = ["what": "a → b", "before": "1 ms", "after": "none", "ok": true]
-        self.hands.state.answered(2, 200, ["healed": [["id": "f1", "measurements": [proof]]]])
+        let report = HealReport { $0.healed = [Self.fault([Self.proof(ok: true)])] }
+        self.hands.state.answered(2, 200, JSONValue(encoding: report))
         #expect(self.hands.screen.deed?.state == .done("none"))
     }
 
+    private static func proof(ok: Bool, unproved: String? = nil) -> ControlAPI.Measurement {
+        .init("a → b", before: "1 ms", after: "none", expected: "none", ok: ok, unproved: unproved)
+    }
+
+    private static func fault(_ proof: [ControlAPI.Measurement]) -> FaultStatus {
+        FaultStatus { ($0.id, $0.measurements) = ("f1", proof) }
+    }
+
     @Test("a deed has a ✓ only where a probe saw a difference") func unproved() {
-        let proofs: [JSONValue] = [
-            [], [["after": "none", "ok": false]],
-            [["after": "none", "ok": true, "unproved": "nobody answers there"]],
-        ]
+        let proofs = [[], [Self.proof(ok: false)], [Self.proof(ok: true, unproved: "no response")]]
         for proof in proofs {
             var deed = Deed(text: "cut", askedAt: 0)
-            deed.end(200, ["id": "f1", "measurements": proof])
-            if case .unproved = deed.state { continue }
+            deed.end(200, JSONValue(encoding: Self.fault(proof)))
+            if case .unproved(let text) = deed.state, text.hasPrefix("f1, ") { continue }
             Issue.record("\(deed.state)")
         }
     }

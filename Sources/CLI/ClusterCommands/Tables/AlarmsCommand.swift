@@ -1,5 +1,6 @@
 import AWSProtocols
 import CommandKit
+import ControlAPI
 import HTTP
 import JSON
 
@@ -17,29 +18,27 @@ struct AlarmsCommand {
                 hint: "For example: atoll alarm route on-call http://localhost:9000/alarms"
             )
         }
-        var body: JSONValue = ["action": .string(action)]
-        body["address"] = address.map { .string($0) }
-        let json = try self.client.ask("POST", "/v1/alarms/route", body)
+        let request = AlarmRouteRequest { ($0.action, $0.address) = (action, address) }
+        let json = try self.client.call(SupervisorAPI.routeAlarms, request).json
         let text =
             "notifications for \(action) \(address.map { "go to \($0)" } ?? "have no route")\n"
         self.console.print(json, for: self.command, or: text)
         return ExitCode.done
     }
 
-    /// Of what `GET /v1/alarms` answers.
-    static func text(_ json: JSONValue, _ style: TextStyle, choice: String) -> String {
-        let alarms = json.list("alarms")
+    static func text(_ list: AlarmList, _ style: TextStyle, choice: String) -> String {
+        let alarms = list.alarms
         var table = ReportTable(
             headings: ["region", "alarm", "state", "for", "latest", "condition", "missing data"],
             conceding: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
         )
-        for alarm in alarms { table.row(self.row(alarm, now: json["now"]?.real ?? 0)) }
+        for alarm in alarms { table.row(self.row(alarm, now: list.now)) }
         var text =
             alarms.isEmpty
             ? "No alarms. Create one with PutMetricAlarm, as on AWS: docs/how-to/cloudwatch.md\n"
             : table.rendered(style)
-        for route in json["routes"]?.members ?? [] {
-            text += "notifications for \(route.name) go to \(route.value.string ?? "")\n"
+        for (action, address) in list.routes.sorted(by: <) {
+            text += "notifications for \(action) go to \(address)\n"
         }
         let unrouted = Set(alarms.flatMap { $0.texts("Unrouted") }).sorted()
         for action in unrouted.prefix(5).map(CellText.line) {
@@ -88,7 +87,7 @@ struct AlarmsCommand {
 
 extension SupervisorCommands {
     func alarms() throws(ClusterError) -> Int32 {
-        try self.show("/v1/alarms") {
+        try self.show(SupervisorAPI.alarms) {
             AlarmsCommand.text($0, $1, choice: self.command.choice)
         }
     }

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import JSON
 
 /// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.
@@ -26,14 +27,15 @@ struct BackupCommand {
         _ = try self.errand.finish(arn, "backing up \(table.name)")
         let backup = try self.errand.backup(arn)
         // Several may have one name.
-        let word = (try? self.errand.backup(name)) != nil ? name : BackupsView.id(of: backup)
+        let word = (try? self.errand.backup(name)) != nil ? name : backup.id
         self.voice.say(
             "\(self.voice.style.bold(name)): \(table.name) in \(table.region) as of "
-                + "\(BackupsView.time(backup["momentNs"])), \(BackupsView.amount(backup)), "
-                + "\(watch.text())\n  to restore it: "
+                + "\(BackupsView.time(backup.momentNs)), "
+                + BackupsView.amount(items: backup.items, bytes: backup.bytes)
+                + ", \(watch.text())\n  to restore it: "
                 + self.errand.line("backup", "restore", "--from", word)
         )
-        self.voice.result(backup.adding(["elapsedMs": watch.milliseconds]))
+        self.voice.result(JSONValue(encoding: backup).adding(["elapsedMs": watch.milliseconds]))
     }
 
     func setContinuous(_ isOn: Bool) throws(ClusterError) {
@@ -67,13 +69,13 @@ struct BackupCommand {
                 "  to restore: " + self.errand.line("backup", "restore", table.name, "--to", "TIME")
             )
         }
-        let windows = try self.errand.overview(table: table.name).list("windows")
-        self.voice.result(["windows": .array(windows)])
+        let windows = try self.errand.overview(table: table.name).windows
+        self.voice.result(["windows": JSONValue(encoding: windows)])
     }
 
     private func opened(_ table: String, in region: String) throws(ClusterError) -> String {
         guard let window = try Window.opened(of: table, in: region, self.errand),
-            let earliest = window.earliest
+            let earliest = window.earliestNs
         else {
             throw ClusterError(
                 "interrupted; PITR is enabled in \(region) and becomes usable when its base copy "
@@ -89,40 +91,40 @@ struct BackupCommand {
     private static func closed(_ window: Window?) -> String {
         guard let window else { return "PITR was already disabled" }
         return "PITR is disabled"
-            + (window.earliest.map { "; recovery data since \(TimeText.moment($0)) was deleted" }
+            + (window.earliestNs.map { "; recovery data since \(TimeText.moment($0)) was deleted" }
                 ?? "")
     }
 
     func delete() throws(ClusterError) {
         let backup = try self.errand.backup(self.command.positionals[0])
-        guard self.errand.regions.contains(backup.text("region")) else {
+        guard self.errand.regions.contains(backup.region) else {
             throw ClusterError(
-                "\(backup.text("region")) was removed, and a backup can be deleted only in its "
+                "\(backup.region) was removed, and a backup can be deleted only in its "
                     + "own region",
                 hint: "You can still restore it with --target-region REGION."
             )
         }
         try self.errand.ask(
             "DeleteBackup",
-            ["BackupArn": .string(backup.text("arn"))],
-            in: backup.text("region"),
+            ["BackupArn": .string(backup.arn)],
+            in: backup.region,
             hints: ["BackupInUseException": "See what uses it: \(self.errand.line("backups"))"]
         )
         self.voice.say(
-            "deleted \(backup.text("name")): \(backup.text("table")) in \(backup.text("region")) "
-                + "as of \(BackupsView.time(backup["momentNs"]))"
+            "deleted \(backup.name): \(backup.table) in \(backup.region) "
+                + "as of \(BackupsView.time(backup.momentNs))"
         )
-        self.voice.result(["deleted": backup])
+        self.voice.result(["deleted": JSONValue(encoding: backup)])
     }
 
     /// The supervisor knows a window as of its last look, and looks when a client asks.
-    private func refresh(_ windows: [JSONValue]) {
+    private func refresh(_ windows: [Window]) {
         let watch = Stopwatch()
         var silent: Set<String> = []
         for window in windows where watch.elapsed < Self.refreshTimeMax && !Interrupt.hasCome {
-            let region = window.text("region")
+            let region = window.region
             guard !silent.contains(region) else { continue }
-            let body: JSONValue = ["TableName": .string(window.text("table"))]
+            let body: JSONValue = ["TableName": .string(window.table)]
             let answer = self.errand.send(
                 "DescribeContinuousBackups",
                 body,
@@ -135,10 +137,13 @@ struct BackupCommand {
 
     func list() throws(ClusterError) {
         let table = self.command.positional(0)
-        let region = self.command.value("--region")
-        self.refresh(try self.errand.overview(table: table, region: region).list("windows"))
-        let json = try self.errand.overview(table: table, region: region)
-        let view = BackupsView(json, self.voice.style)
+        let request = BackupList.Request {
+            ($0.table, $0.region) = (table, self.command.value("--region"))
+        }
+        let client = ControlClient(cluster: self.errand.cluster)
+        self.refresh(try client.call(SupervisorAPI.backups, request).value.windows)
+        let reply = try client.call(SupervisorAPI.backups, request)
+        let view = BackupsView(reply.value, self.voice.style)
         let name = table ?? "TABLE"
         self.voice.say(
             view.text.isEmpty
@@ -147,6 +152,6 @@ struct BackupCommand {
                     + "  create a backup: \(self.errand.line("backup", "create", name))"
                 : view.text
         )
-        self.voice.result(json)
+        self.voice.result(reply.json)
     }
 }

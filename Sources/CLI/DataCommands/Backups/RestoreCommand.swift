@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import JSON
 import Primitives
 
@@ -40,11 +41,12 @@ struct RestoreCommand {
         let watch = Stopwatch()
         let arn = try self.begin(point, as: name, in: region)
         let job = try self.errand.finish(arn, "restoring \(name)")
-        let result = job["result"] ?? .null
+        let result = job.result ?? .null
         // The latest moment of a region that is down may be long ago.
-        let reached = point.moment == nil ? " as of " + BackupsView.time(result["moment"]) : ""
+        let reached = point.moment == nil ? " as of " + BackupsView.time(job.momentNs) : ""
+        let amount = BackupsView.amount(items: result["items"]?.int, bytes: result["bytes"]?.uint64)
         self.voice.say(
-            "\(self.voice.style.bold(name)) in \(region): \(BackupsView.amount(result))\(reached), "
+            "\(self.voice.style.bold(name)) in \(region): \(amount)\(reached), "
                 + watch.text(result["items"]?.int ?? 0)
         )
         var json: JSONValue = [
@@ -91,7 +93,7 @@ struct RestoreCommand {
         var request: JSONValue = ["TargetTableName": .string(name)]
         if region != point.region { request["SSESpecificationOverride"] = ["Enabled": false] }
         if let backup = point.backup {
-            request["BackupArn"] = backup["arn"]
+            request["BackupArn"] = .string(backup.arn)
         } else {
             request["SourceTableArn"] = .string(
                 "arn:aws:dynamodb:\(point.region):\(OwnAccount.id):table/\(point.table)"

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import HTTP
 import JSON
 
@@ -8,7 +9,7 @@ struct RestorePoint {
     var region: String
     /// Nil for the latest one.
     var moment: UInt64?
-    var backup: JSONValue?
+    var backup: BackupList.Backup?
     var conflict: JSONValue?
 
     /// What the command line asks for.
@@ -23,8 +24,8 @@ struct RestorePoint {
         }
         if let word = command.value("--from") {
             let backup = try errand.backup(word, of: command.positional(0))
-            (self.table, self.region) = (backup.text("table"), backup.text("region"))
-            (self.moment, self.backup) = (backup["momentNs"]?.uint64, backup)
+            (self.table, self.region) = (backup.table, backup.region)
+            (self.moment, self.backup) = (backup.momentNs, backup)
         } else if let id = command.value("--before-conflict") {
             let conflict = try ControlClient(cluster: errand.cluster)
                 .ask("GET", "/v1/conflicts/" + PercentCoding.encoded(id))
@@ -61,17 +62,17 @@ struct RestorePoint {
         let regions = asked.map { [$0] } ?? preferred + errand.regions
         let candidates = regions.flatMap { region in windows.filter { $0.region == region } }
         var able: [String] = []
-        for window in candidates where window.earliest ?? .max <= moment(window.region) {
+        for window in candidates where window.earliestNs ?? .max <= moment(window.region) {
             if !able.contains(window.region) { able.append(window.region) }
         }
         if let first = able.first {
             return able.count == 1 ? first : able.first(where: errand.serves) ?? first
         }
         var ways = windows.map(\.text)
-        if let backup = try errand.overview(table: table).list("backups").last {
+        if let backup = try errand.overview(table: table).backups.last {
             ways.append(
-                "its latest backup is from \(BackupsView.time(backup["momentNs"])): "
-                    + errand.line("backup", "restore", "--from", BackupsView.id(of: backup))
+                "its latest backup is from \(BackupsView.time(backup.momentNs)): "
+                    + errand.line("backup", "restore", "--from", backup.id)
             )
         }
         let hint = "Available: " + ways.joined(separator: "; ")
@@ -96,7 +97,7 @@ struct RestorePoint {
     var text: String {
         let time = self.moment.map { TimeText.moment($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
-            + (self.backup.map { " (\($0.text("name")))" } ?? "")
+            + (self.backup.map { " (\($0.name))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.text("id"))" } ?? "")
     }
 }

@@ -1,24 +1,15 @@
 import CommandKit
+import ControlAPI
 import JSON
 
-/// From when on one region can give a table as it was.
-struct Window {
-    var region: String
-    var days: Int
-    /// Nil until the first copy is made.
-    var earliest: UInt64?
+typealias Window = BackupList.Window
 
-    private init(_ json: JSONValue) {
-        self.region = json.text("region")
-        self.days = json["days"]?.int ?? 0
-        self.earliest = json["earliestNs"]?.uint64
-    }
-
+extension Window {
     /// Of all regions that have continuous backups of a table, in the cluster's order.
     ///
     /// The supervisor is asked, since a region that is down has its backups all the same.
     static func all(of table: String, _ errand: Errand) throws(ClusterError) -> [Window] {
-        let windows = try errand.overview(table: table).list("windows").map(Window.init)
+        let windows = try errand.overview(table: table).windows
         return errand.regions.flatMap { region in windows.filter { $0.region == region } }
     }
 
@@ -47,7 +38,7 @@ struct Window {
         _ errand: Errand
     ) throws(ClusterError) -> Window? {
         try errand.wait { () throws(ClusterError) -> Window? in
-            guard let json = try errand.overview(table: table, region: region).list("windows").first
+            guard let window = try errand.overview(table: table, region: region).windows.first
             else {
                 throw ClusterError(
                     "PITR for \(table) in \(region) was disabled while this command was waiting",
@@ -56,10 +47,9 @@ struct Window {
             }
             errand.voice.progress(
                 "base copy of \(table) in \(region): "
-                    + (json["trouble"]?.string ?? "in progress")
+                    + (window.trouble ?? "in progress")
             )
-            let window = Window(json)
-            return window.earliest == nil ? nil : window
+            return window.earliestNs == nil ? nil : window
         }
     }
 
@@ -67,7 +57,7 @@ struct Window {
     static func text(earliest: UInt64) -> String { TimeText.moment(earliest + 999_999) }
 
     var text: String {
-        self.earliest.map { "\(self.region) can restore from \(Self.text(earliest: $0))" }
+        self.earliestNs.map { "\(self.region) can restore from \(Self.text(earliest: $0))" }
             ?? "\(self.region) is creating its base copy"
     }
 }
@@ -90,10 +80,10 @@ extension Errand {
     }
 
     /// The backup that a name, an id or an ARN stands for.
-    func backup(_ word: String, of table: String? = nil) throws(ClusterError) -> JSONValue {
+    func backup(_ word: String, of table: String? = nil) throws(ClusterError) -> BackupList.Backup {
         let found = try self.overview(table: table, region: self.command.value("--region"))
-            .list("backups").filter {
-                [$0.text("name"), $0.text("arn"), BackupsView.id(of: $0)].contains(word)
+            .backups.filter {
+                [$0.name, $0.arn, $0.id].contains(word)
             }
         if found.count == 1 { return found[0] }
         guard !found.isEmpty else {
@@ -103,8 +93,8 @@ extension Errand {
             )
         }
         let choices = found.suffix(10).map {
-            "\n    \(BackupsView.id(of: $0))  \($0.text("table")) in \($0.text("region")), "
-                + BackupsView.time($0["momentNs"])
+            "\n    \($0.id)  \($0.table) in \($0.region), "
+                + BackupsView.time($0.momentNs)
         }
         throw ClusterError(
             "\(found.count) backups are called \(word)",

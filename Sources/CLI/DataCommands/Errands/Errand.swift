@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import HTTP
@@ -148,12 +149,9 @@ struct Errand {
     // MARK: The supervisor
 
     /// Windows, backups and jobs.
-    func overview(table: String? = nil, region: String? = nil) throws(ClusterError) -> JSONValue {
-        let query = [("table", table), ("region", region)].compactMap { name, value in
-            value.map { "\(name)=\(PercentCoding.encoded($0))" }
-        }
-        return try ControlClient(cluster: self.cluster)
-            .ask("GET", "/v1/backups?" + query.joined(separator: "&"))
+    func overview(table: String? = nil, region: String? = nil) throws(ClusterError) -> BackupList {
+        try ControlClient(cluster: self.cluster)
+            .call(SupervisorAPI.backups, .init { ($0.table, $0.region) = (table, region) }).value
     }
 
     /// Looks until there is something; nil after Ctrl-C.
@@ -170,36 +168,36 @@ struct Errand {
     }
 
     /// Shows how far a job is until it has ended, well or not; nil after Ctrl-C.
-    func follow(_ arn: String, _ doing: String) throws(ClusterError) -> JSONValue? {
+    func follow(_ arn: String, _ doing: String) throws(ClusterError) -> BackupList.Job? {
         let watch = Stopwatch()
         return try self.wait { () throws(ClusterError) in
-            guard let job = try self.overview().list("jobs").last(where: { $0.text("arn") == arn })
+            guard let job = try self.overview().jobs.last(where: { $0.arn == arn })
             else {
                 throw ClusterError(
                     "the supervisor has no record of \(arn)",
                     hint: "List the jobs: \(self.line("backups"))"
                 )
             }
-            guard BackupsView.isUnderWay(job) else { return job }
-            let items = job["progress"]?["items"]?.int ?? 0
-            self.voice.progress("\(doing): \(BackupsView.progress(job)), \(watch.text(items))")
+            guard job.isUnderWay else { return job }
+            let items = job.progress?["items"]?.int ?? 0
+            self.voice.progress("\(doing): \(job.progressText), \(watch.text(items))")
             return nil
         }
     }
 
     /// The same where all but success ends the command.
-    func finish(_ arn: String, _ doing: String) throws(ClusterError) -> JSONValue {
+    func finish(_ arn: String, _ doing: String) throws(ClusterError) -> BackupList.Job {
         guard let job = try self.follow(arn, doing) else {
             throw ClusterError(
                 "interrupted; the cluster continues \(doing)",
                 hint: "Check the result: \(self.line("backups"))"
             )
         }
-        guard job.text("status") == "done" else {
+        guard job.status == "done" else {
             let backups = self.line("backups")
             throw ClusterError(
-                "\(doing) failed: \(BackupsView.failure(job))",
-                hint: job["failure"]?["code"] == "Damaged"
+                "\(doing) failed: \(job.failureText)",
+                hint: job.failure?.code == "Damaged"
                     ? "An earlier restore time, another backup or another region may be "
                         + "intact: \(backups)"
                     : "For details: \(backups), \(self.line("status"))"

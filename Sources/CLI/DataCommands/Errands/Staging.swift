@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import Glibc
 import JSON
 import ObjectStore
@@ -18,7 +19,7 @@ final class Staging {
         // Several clusters may have one S3.
         let home = "\(errand.cluster.controlPort)/"
         self.folder = home + "\(getpid())-\(ProcessTable.startTime(of: getpid()))"
-        guard !overview.list("jobs").contains(where: BackupsView.isUnderWay) else { return }
+        guard !overview.jobs.contains(where: \.isUnderWay) else { return }
         // What commands have left that were ended while the cluster was at work for them.
         for object in (try? self.bucket.list(prefix: home)) ?? [] {
             let owner = object.key.dropFirst(home.count).prefix { $0 != "/" }.split(separator: "-")
@@ -33,17 +34,17 @@ final class Staging {
     static func provide(bucket name: String, _ errand: Errand) throws(ClusterError) -> String {
         let overview = try errand.overview()
         _ = try self.created(name, overview, errand)
-        return overview.text("s3").isEmpty ? overview.text("buckets") + "/" + name : "s3://" + name
+        return overview.s3 == nil ? overview.buckets + "/" + name : "s3://" + name
     }
 
     private static func created(
         _ name: String,
-        _ overview: JSONValue,
+        _ overview: BackupList,
         _ errand: Errand
     ) throws(ClusterError) -> any Bucket {
         let place = BucketPlace(
-            folder: overview.text("buckets"),
-            s3: overview["s3"]?.string,
+            folder: overview.buckets,
+            s3: overview.s3,
             region: errand.regions[0]
         )
         return try self.doing { () throws(BucketError) in

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import DataModel
 import JSON
 
@@ -55,9 +56,9 @@ struct ExportCommand {
             request["S3Prefix"] = staging.map { .string($0.folder) }
         }
         let job = try self.export(table, request, isKept: isKept, isStaged: staging != nil)
-        let manifest = job["result"]?.text("ExportManifest") ?? ""
+        let manifest = job.result?.text("ExportManifest") ?? ""
         let key = Mapping(described: table.json).key.map(\.text)
-        var (place, bytes) = (self.path, job["result"]?["bytes"]?.int ?? 0)
+        var (place, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
         switch destination {
         case .bucket:
             place = json.text("bucket") + "/" + Files.directory(of: manifest)
@@ -137,7 +138,7 @@ struct ExportCommand {
         _ request: JSONValue,
         isKept: Bool,
         isStaged: Bool
-    ) throws(ClusterError) -> JSONValue {
+    ) throws(ClusterError) -> BackupList.Job {
         defer {
             if !isKept, (try? Window.set(false, table.name, in: table.region, self.errand)) == nil {
                 let line = self.errand.line("backup", "off", table.name, "--region", table.region)
@@ -177,17 +178,17 @@ struct ExportCommand {
 
     private func report(
         _ json: JSONValue,
-        _ job: JSONValue,
+        _ job: BackupList.Job,
         place: String,
         bytes: Int,
         key: [String]
     ) {
-        let items = BackupsView.counts(job).items ?? 0
+        let items = job.counts.items ?? 0
         let noun = self.command.has("--since") ? "changed item" : "item"
         self.voice.say(
             "\(self.voice.style.bold(place == "-" ? "exported" : place)): "
                 + "\(Figures.count(items, noun)) of \(json.text("table")) "
-                + "in \(json.text("region")) as of \(BackupsView.time(job["momentNs"])), "
+                + "in \(json.text("region")) as of \(BackupsView.time(job.momentNs)), "
                 + "\(Figures.bytes(UInt64(bytes))), " + self.watch.text(items)
         )
         let isWhole = self.format == .dynamoDBJSON && !self.command.has("--since")
@@ -201,7 +202,7 @@ struct ExportCommand {
         self.voice.result(
             json.adding([
                 "path": .string(place), "format": .string(self.format.rawValue),
-                "exportArn": .string(job.text("arn")), "momentNs": job["momentNs"] ?? .null,
+                "exportArn": .string(job.arn), "momentNs": JSONValue(encoding: job.momentNs),
                 "items": .integer(items), "bytes": .integer(bytes),
                 "elapsedMs": self.watch.milliseconds,
             ])

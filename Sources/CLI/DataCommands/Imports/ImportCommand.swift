@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import DataModel
 import Glibc
 import ImportExportFormats
@@ -69,7 +70,7 @@ struct ImportCommand {
         var refused = 0
         if let load {
             let job = try load.run(expecting: tally.rows - tally.refused)
-            refused = BackupsView.counts(job).refused
+            refused = job.counts.refused
             json["region"] = .string(load.region)
             json["refusedByTable"] = .integer(refused)
             self.report(load, job, items: max(0, tally.items - refused))
@@ -220,10 +221,10 @@ struct ImportCommand {
         return tally
     }
 
-    private func report(_ load: TableLoad, _ job: JSONValue, items: Int) {
-        let refused = BackupsView.counts(job).refused
+    private func report(_ load: TableLoad, _ job: BackupList.Job, items: Int) {
+        let refused = job.counts.refused
         if refused > 0 {
-            let first = job["result"]?.list("refusals").first?.text("message") ?? ""
+            let first = job.result?.list("refusals").first?.text("message") ?? ""
             self.voice.say(
                 "the table rejected \(refused) more, such as: " + CellText.line(first)
             )

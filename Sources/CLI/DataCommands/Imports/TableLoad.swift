@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import JSON
 
 /// Has the cluster read staged items: into a new table by ImportTable, else by a bulk put.
@@ -34,7 +35,7 @@ final class TableLoad {
     func clear() { if !self.isUnderWay { self.staging.remove() } }
 
     /// The job, when it is done and has read as many items as were staged.
-    func run(expecting count: Int) throws(ClusterError) -> JSONValue {
+    func run(expecting count: Int) throws(ClusterError) -> BackupList.Job {
         try Interrupt.check()
         let arn = self.isNew ? try self.beginImport() : try self.beginBulkPut()
         self.isUnderWay = true
@@ -46,18 +47,18 @@ final class TableLoad {
             )
         }
         self.isUnderWay = false
-        guard !BackupsView.isDone(job) else {
-            let read = job["result"]?["ProcessedItemCount"]?.int ?? 0
+        guard !job.isDone else {
+            let read = job.result?["ProcessedItemCount"]?.int ?? 0
             guard read != count else { return job }
             throw ClusterError(
                 "the cluster read \(read) of \(count) items into \(self.name)",
                 hint: "See why: \(self.errand.line("backups", self.name))"
             )
         }
-        let items = BackupsView.counts(job).items.map { ": " + Figures.count($0, "item") } ?? ""
+        let items = job.counts.items.map { ": " + Figures.count($0, "item") } ?? ""
         throw ClusterError(
-            job.text("status") == "cancelled"
-                ? "the import was cancelled" : "the import failed: " + BackupsView.failure(job),
+            job.status == "cancelled"
+                ? "the import was cancelled" : "the import failed: " + job.failureText,
             hint: self.isNew
                 ? "No table was created."
                 : "Items already written remain\(items). Run the command again to import all "
@@ -92,7 +93,7 @@ final class TableLoad {
     }
 
     /// Stops a bulk put and waits for its end, unless Ctrl-C comes again; no import can be stopped.
-    private func cancel(_ arn: String) throws(ClusterError) -> JSONValue? {
+    private func cancel(_ arn: String) throws(ClusterError) -> BackupList.Job? {
         guard !self.isNew else { return nil }
         Interrupt.forget()
         // It is refused when the put has just ended.

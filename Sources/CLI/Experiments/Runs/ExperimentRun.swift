@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import DNSFailover
 import EventLoop
 import ExperimentMetrics
@@ -336,7 +337,7 @@ import Topology
         // Faults end by themselves; those that commands have made get as long as the commands.
         while !self.isInterrupted {
             let isInTime = self.loop.now < self.deadline
-            guard await self.steps.isBroken(or: { $0.healsByItself && isInTime }) else { return }
+            guard await self.steps.isBroken(or: { $0.remainingMs != nil && isInTime }) else { return }
             await self.pause()
         }
     }

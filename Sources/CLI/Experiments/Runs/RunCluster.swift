@@ -1,5 +1,6 @@
 import ClusterFiles
 public import CommandKit
+public import ControlAPI
 import DNSFailover
 public import EventLoop
 import ExperimentMetrics
@@ -151,7 +152,7 @@ public import Topology
     ) async throws(ClusterError) -> RunCluster {
         let state = try ClusterDirectory.running(named: name)
         let answer = await self.gatewayStatus(state, HTTPClient(loop))
-        guard let file = answer?["history"]?["file"]?.string else {
+        guard let file = answer?.history?.file else {
             throw ClusterError(
                 "\(state.name) is not recording, so nothing can be measured",
                 hint: "Start it with a recording: atoll up --record FOLDER"
@@ -162,9 +163,29 @@ public import Topology
 
     // MARK: Asking
 
-    private static func gatewayStatus(_ state: ClusterState, _ http: HTTPClient) async -> JSONValue?
-    {
-        try? await http.send(.status(of: state.gatewayPort, timeoutMilliseconds: 10_000)).get().json
+    private static func gatewayStatus(
+        _ state: ClusterState,
+        _ http: HTTPClient
+    ) async -> GatewayAPI.Status? {
+        await http.call(GatewayAPI.status, port: state.gatewayPort, timeoutMilliseconds: 10_000)
+    }
+
+    /// Calls a route of the supervisor, and throws its error if the request fails.
+    @discardableResult public func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        timeoutMilliseconds: UInt64 = 120_000
+    ) async throws(ClusterError) -> Response {
+        let (target, body) = route.encode(request)
+        let json = try await self.ask(route.method.name, target, body, patience: timeoutMilliseconds)
+        do throws(JSONMismatch) {
+            return try json.decoded()
+        } catch {
+            throw ClusterError(
+                "cannot read the supervisor's response to \(route.path): \(error)",
+                hint: "The cluster may run another version of Atoll. Restart it with this one."
+            )
+        }
     }
 
     public func ask(
@@ -224,8 +245,8 @@ public import Topology
 
     /// The number of requests that the gateway has routed, or nil if it does not respond.
     func requestCount() async -> Int? {
-        await Self.gatewayStatus(self.state, self.http)?.list("regions")
-            .reduce(0) { $0 + ($1["requests"]?.int ?? 0) }
+        await Self.gatewayStatus(self.state, self.http)?.regions
+            .reduce(0) { $0 + Int($1.requests) }
     }
 
     /// Whether it is certain that no request was routed since ``requestCount()`` returned `count`.
@@ -238,9 +259,8 @@ public import Topology
     /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
     func isAsked() async -> Bool {
         guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
-        return status.list("regions").contains { region in
-            (region["lateRequests"]?.int ?? 0) > 0
-                || region.list("nodes").contains { ($0["asked"]?.int ?? 0) > 0 }
+        return status.regions.contains { region in
+            (region.lateRequests ?? 0) > 0 || region.nodes.contains { $0.asked > 0 }
         }
     }
 
@@ -296,17 +316,5 @@ public import Topology
             return RouteEvent(at: Instant(nanoseconds: time), kind, $0["region"]?.string ?? "")
         }
         return RouteChange.all(of: events)
-    }
-
-    struct Fault {
-        var id: String
-        var healsByItself: Bool
-    }
-
-    /// All faults in force, whoever made them.
-    func faultsInForce() async throws(ClusterError) -> [Fault] {
-        try await self.ask("GET", "/v1/faults", patience: 5_000).list("faults").map {
-            Fault(id: $0["id"]?.string ?? "", healsByItself: $0["remainingMs"]?.uint64 != nil)
-        }
     }
 }

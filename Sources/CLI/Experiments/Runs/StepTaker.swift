@@ -77,17 +77,11 @@ import Primitives
                 }
                 request.timing.atNs = due
                 self.results[index].dueAt = due
-                let answer = try await self.cluster.ask(
-                    "POST",
-                    "/v1/faults",
-                    JSONValue(encoding: request)
-                )
-                self.results[index].startDelay = answer["startDelayMs"]?.uint64.map {
-                    .milliseconds($0)
-                }
-                self.results[index].fault = answer["id"]?.string
-                self.results[index].proof = answer["measurements"] ?? []
-                if let id = answer["id"]?.string { self.faults.append(id) }
+                let fault = try await self.cluster.call(SupervisorAPI.injectFault, request)
+                self.results[index].startDelay = fault.startDelayMs.map { .milliseconds($0) }
+                self.results[index].fault = fault.id
+                self.results[index].proof = JSONValue(encoding: fault.measurements)
+                self.faults.append(fault.id)
             case .run:
                 let program = try start(step.text)
                 self.programs.append(program)
@@ -141,11 +135,11 @@ import Primitives
     /// Whether something that this run broke is not mended yet.
     ///
     /// `counts` chooses among the faults that its commands, or people, have made.
-    func isBroken(or counts: (RunCluster.Fault) -> Bool) async -> Bool {
+    func isBroken(or counts: (FaultStatus) -> Bool) async -> Bool {
         do throws(ClusterError) {
-            let inForce = try await self.cluster.faultsInForce()
+            let list = try await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
             self.silentCount = 0
-            return inForce.contains {
+            return list.faults.contains {
                 self.faults.contains($0.id) || self.cluster.isOwn && counts($0)
             }
         } catch {
@@ -161,11 +155,10 @@ import Primitives
     /// `isInUse`: a program has yet to do its work, and may have broken something to that end.
     func heal(isInUse: Bool) async {
         guard self.loss == nil, await self.isBroken(or: { _ in !isInUse }) else { return }
-        let bodies: [JSONValue] =
-            self.cluster.isOwn ? [[:]] : self.faults.map { ["id": .string($0)] }
-        for body in bodies {
-            // One that is over by now is refused.
-            _ = try? await self.cluster.ask("POST", "/v1/heal", body, patience: 180_000)
+        for id in self.cluster.isOwn ? [String?.none] : self.faults {
+            // Healing a fault that has already ended fails.
+            _ = try? await self.cluster
+                .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
         }
     }
 

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 public import JSON
 
 /// Something that a key asked the cluster for, and what came of it.
@@ -36,29 +37,30 @@ public struct Deed: Equatable, Sendable {
         }
     }
 
-    /// Reads what the control API answered.
+    /// Takes the response to a heal or an injection.
     public mutating func end(_ status: Int, _ json: JSONValue) {
+        let report = try? json.decoded(as: HealReport.self)
         guard status == 200 else {
-            let problems = json.list("healed").compactMap { $0["problem"]?.string }
-            let told = json["error"]?.string.map { [$0] } ?? problems + json.texts("left")
-            self.state = .refused(told.first ?? "the cluster returned status \(status)")
+            let problems = report.map { $0.healed.compactMap(\.problem) + $0.left }
+            let told = (try? json.decoded(as: APIError.Body.self))?.error ?? problems?.first
+            self.state = .refused(told ?? "the cluster returned status \(status)")
             return
         }
-        guard let healed = json["healed"]?.array else {
-            self.state = Self.state(of: json, after: "\(json["id"]?.string ?? "?"), ")
+        guard let healed = report?.healed else {
+            let fault = try? json.decoded(as: FaultStatus.self)
+            self.state = Self.state(of: fault, after: "\(fault?.id ?? "?"), ")
             return
         }
-        let names = healed.compactMap { $0["id"]?.string }
         switch healed.count {
         case 0: self.state = .done("no active faults")
         case 1: self.state = Self.state(of: healed[0])
-        default: self.state = .done(TopFigures.list(names) + "; no active faults")
+        default: self.state = .done(TopFigures.list(healed.map(\.id)) + "; no active faults")
         }
     }
 
     /// What was measured first.
-    private static func state(of fault: JSONValue, after name: String = "") -> State {
-        guard let proof = fault.list("measurements").first.map({ Proof($0) }) else {
+    private static func state(of fault: FaultStatus?, after name: String = "") -> State {
+        guard let proof = fault?.measurements.first.map({ Proof(JSONValue(encoding: $0)) }) else {
             return .unproved(name + "nothing was measured")
         }
         return proof.isProved ? .done(name + proof.outcome) : .unproved(name + proof.outcome)

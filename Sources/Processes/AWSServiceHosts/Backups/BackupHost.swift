@@ -3,7 +3,7 @@ public import BackupService
 import ClusterFiles
 import ClusterProcesses
 public import CommandKit
-public import ControlServer
+public import ControlAPI
 import JSON
 public import Primitives
 import Topology
@@ -115,14 +115,17 @@ import Topology
         }
     }
 
-    /// `GET /v1/backups`.
-    public func report(_ request: ControlRequest) -> ControlAnswer {
+    public func report(_ request: BackupList.Request) throws(APIError) -> BackupList {
         self.hearProgress()
-        let (table, region) = (request.value("table"), request.value("region"))
+        let (table, region) = (request.table, request.region)
         guard let report = self.state?.report(table: table, region: region, at: self.context.now)
-        else { return .error(409, "the cluster is stopping") }
+        else { throw APIError(409, "the cluster is stopping") }
         let buckets = JSONValue.string(self.cluster.directory.buckets)
-        return ControlAnswer(200, report.adding(["buckets": buckets, "s3": self.s3 ?? .null]))
+        do throws(JSONMismatch) {
+            return try report.adding(["buckets": buckets, "s3": self.s3 ?? .null]).decoded()
+        } catch {
+            throw APIError(500, "the response does not fit its type: \(error)")
+        }
     }
 
     private func ask(_ question: NodeQuestion) async -> JSONValue? {

@@ -2,9 +2,9 @@ import AWSProtocols
 import CloudWatchService
 import ClusterProcesses
 public import CommandKit
-public import ControlServer
+public import ControlAPI
 import HTTP
-public import JSON
+import JSON
 import Primitives
 
 /// What follows when an alarm changes its state: an event of the cluster, and its actions; and
@@ -86,8 +86,8 @@ import Primitives
 
     // MARK: The control API
 
-    /// `GET /v1/alarms`: as `DescribeAlarms` tells them, of all regions.
-    public func list() -> ControlAnswer {
+    /// Returns the alarms of all regions, as `DescribeAlarms` describes them.
+    public func list() -> AlarmList {
         let alarms = self.context.regions().flatMap { region in
             self.monitoring[region].alarms.map { alarm in
                 var json = alarm.json
@@ -105,26 +105,22 @@ import Primitives
                 return json
             }
         }
-        return ControlAnswer(
-            200,
-            [
-                "now": .seconds(self.context.now), "alarms": .array(alarms),
-                "routes": self.routes.json,
-            ]
-        )
+        return AlarmList {
+            $0.now = Double(self.context.now.nanoseconds / 1_000_000) / 1_000
+            ($0.alarms, $0.routes) = (alarms, self.routes.texts)
+        }
     }
 
-    /// `POST /v1/alarms/route`: `{"action", "address"}`; without an address the route is removed.
-    public func route(_ body: JSONValue) -> ControlAnswer {
-        guard let action = body["action"]?.string, (1...1_024).contains(action.utf8.count) else {
-            return .error(400, "the body must be {\"action\", \"address\"}")
+    public func route(_ request: AlarmRouteRequest) throws(APIError) -> AlarmRouteList {
+        guard (1...1_024).contains(request.action.utf8.count) else {
+            throw APIError(400, "the body must be {\"action\", \"address\"}")
         }
         do throws(ClusterError) {
-            try self.routes.set(body["address"]?.string, for: action)
+            try self.routes.set(request.address, for: request.action)
         } catch {
-            return .error(400, error.message, hint: error.hint)
+            throw APIError(400, error.message, hint: error.hint)
         }
-        self.context.shelf.save(self.routes.json, as: Self.shelfName)
-        return ControlAnswer(200, ["routes": self.routes.json])
+        self.context.shelf.save(JSONValue(encoding: self.routes.texts), as: Self.shelfName)
+        return AlarmRouteList { $0.routes = self.routes.texts }
     }
 }

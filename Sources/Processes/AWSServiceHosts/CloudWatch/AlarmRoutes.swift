@@ -15,12 +15,7 @@ struct AlarmRoutes: Sendable {
         }
     }
 
-    var json: JSONValue {
-        .object(
-            self.addresses.sorted { $0.key < $1.key }
-                .map { JSONValue.Member($0.key, .string($0.value.text)) }
-        )
-    }
+    var texts: [String: String] { self.addresses.mapValues(\.text) }
 
     func address(of action: String) -> LocalAddress? {
         let name = action.split(separator: ":").last.map(String.init) ?? action

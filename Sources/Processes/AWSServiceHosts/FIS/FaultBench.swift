@@ -45,14 +45,13 @@ import Topology
         at port: UInt16,
         in region: String
     ) async -> [(name: String, tags: [Tag])]? {
-        let answer = await self.cluster.http.send(.status(of: port, timeoutMilliseconds: 10_000))
-        guard let status = try? answer.get().json, status["ready"]?.bool == true else { return nil }
+        let status = await self.cluster.http
+            .call(NodeAPI.status, port: port, timeoutMilliseconds: 10_000)
+        guard let status, status.ready else { return nil }
         var tables: [(name: String, tags: [Tag])] = []
-        for table in status.list("tables")
-        where table.list("replicas").count > 1 && table["status"]?.string != "DELETING" {
-            let name = table["name"]?.string ?? ""
-            guard let tags = await self.tags(of: name, in: region) else { return nil }
-            tables.append((name, tags))
+        for table in status.tables where table.replicas.count > 1 && table.status != "DELETING" {
+            guard let tags = await self.tags(of: table.name, in: region) else { return nil }
+            tables.append((table.name, tags))
         }
         return tables
     }

@@ -129,11 +129,9 @@ import Topology
     public func tell() async {
         let (nodes, revision) = (self.behind, self.revision)
         await self.processes.hosts?.tell(nodes.map(\.index))
-        let requests = nodes.map {
-            HTTPClient.Request("POST", "/_atoll/keys", port: $0.port, body: [:])
-        }
+        let requests = nodes.map { NodeAPI.reloadKeys.request(port: $0.port) }
         for (node, result) in zip(nodes, await self.cluster.http.gather(requests)) {
-            // An earlier binary has no such page, and never will.
+            // An earlier binary does not have this route.
             guard let status = try? result.get().status, [200, 404].contains(status) else {
                 continue
             }

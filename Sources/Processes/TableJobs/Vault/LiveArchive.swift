@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import DataModel
 import JSON
 import PITRArchive
@@ -13,10 +14,25 @@ struct LiveArchive {
     private let region: String
     private let context: JobContext
 
-    /// The reason why the archive of an MRSC table stops in a region that is cut off or lags.
-    static let noQuorum =
-        "the region cannot reach a quorum of the MRSC table's regions, or has not caught up with "
-        + "them; use another region, or see: atoll status"
+    /// Why nodes do not advance the archive.
+    enum Trouble: Equatable {
+        case failure(String)
+        /// The table is MRSC, and its region is cut off or lags.
+        case noQuorum
+
+        init?(_ nodes: [(port: UInt16, response: NodeAPI.Archive)]) {
+            let failure = nodes.compactMap(\.response.failure).first
+            guard failure != nil || nodes.contains(where: { $0.response.lacksQuorum == true })
+            else { return nil }
+            self = failure.map(Self.failure) ?? .noQuorum
+        }
+
+        var text: String {
+            if case .failure(let text) = self { return text }
+            return "the region cannot reach a quorum of the MRSC table's regions, or has not "
+                + "caught up with them; use another region, or see: atoll status"
+        }
+    }
 
     /// Of an order, or of its source.
     init(_ order: JSONValue, _ context: JobContext) throws(JobFailure) {
@@ -26,18 +42,12 @@ struct LiveArchive {
         self.context = context
     }
 
-    /// What the nodes say that know the archive, whose leaders now hurry to a moment.
-    private func urge(to moment: WallTime) -> [(port: UInt16, json: JSONValue)] {
-        let body: JSONValue = [
-            "archive": .integer(self.id), "moment": .integer(moment.nanoseconds),
-        ]
-        return self.context.postToAll("archive", body, in: self.region)
-    }
-
-    /// Returns the reason that nodes report for not advancing the archive.
-    private static func trouble(of nodes: [(port: UInt16, json: JSONValue)]) -> String? {
-        if let failure = nodes.compactMap({ $0.json["failure"]?.string }).first { return failure }
-        return nodes.contains { $0.json["lacksQuorum"] == true } ? self.noQuorum : nil
+    /// Asks the leaders to archive up to a moment; nodes that lack the archive are left out.
+    private func urge(to moment: WallTime) -> [(port: UInt16, response: NodeAPI.Archive)] {
+        let request = NodeAPI.ArchiveRequest {
+            ($0.archive, $0.moment) = (self.id, moment.nanoseconds)
+        }
+        return self.context.callAll(NodeAPI.archive, request, in: self.region)
     }
 
     /// Waits until the vault has what `isEnough` wants, or for so long.
@@ -47,17 +57,17 @@ struct LiveArchive {
         _ moment: WallTime,
         for patience: Nanoseconds = JobContext.patience,
         until isEnough: (Timeline) -> Bool
-    ) throws(JobFailure) -> (timeline: Timeline, trouble: String?) {
+    ) throws(JobFailure) -> (timeline: Timeline, trouble: Trouble?) {
         var timeline = try self.folder.timeline()
-        var trouble: String?
+        var trouble: Trouble?
         _ = try self.context.retry(for: patience) { () throws(JobFailure) -> Void? in
             if isEnough(timeline) { return () }
-            trouble = Self.trouble(of: self.urge(to: moment))
+            trouble = Trouble(self.urge(to: moment))
             timeline = try self.folder.timeline()
             return isEnough(timeline) ? () : nil
         }
         // A node reports a missing quorum until its next fence has passed.
-        return (timeline, trouble == Self.noQuorum && isEnough(timeline) ? nil : trouble)
+        return (timeline, trouble == .noQuorum && isEnough(timeline) ? nil : trouble)
     }
 
     // MARK: Copies
@@ -79,7 +89,7 @@ struct LiveArchive {
         let (timeline, failure) = try self.reach(copy.moment) { $0.reach(of: copy) != nil }
         guard let table = timeline.table(of: copy) else {
             try? self.folder.remove(copy: copy.id)
-            let text = "the logs have not reached the backup store: \(failure ?? trouble)"
+            let text = "the logs have not reached the backup store: \(failure?.text ?? trouble)"
             throw JobFailure("Unavailable", text, isPassing: true)
         }
         return table
@@ -97,17 +107,14 @@ struct LiveArchive {
         _ schema: KeySchema,
         _ trouble: inout String
     ) throws(JobFailure) -> TableCopy? {
-        func partitions(_ json: JSONValue?) -> [PartitionID] {
-            (json?.array ?? []).compactMap(\.uint64).map { PartitionID($0) }
-        }
         let nodes = self.urge(to: start)
-        trouble = Self.trouble(of: nodes) ?? trouble
-        let newest = nodes.max { $0.json["version"]?.uint64 ?? 0 < $1.json["version"]?.uint64 ?? 0 }
-        let wanted = partitions(newest?.json["partitions"])
+        trouble = Trouble(nodes)?.text ?? trouble
+        let newest = nodes.map(\.response).max { $0.version < $1.version }
+        let wanted = newest?.partitions.map { PartitionID($0) } ?? []
         guard !wanted.isEmpty,
             let chosen = TableCopy.sources(
                 of: wanted,
-                among: nodes.map { partitions($0.json["held"]) }
+                among: nodes.map { $0.response.held.map { PartitionID($0) } }
             )
         else { return nil }
         let id = self.context.wall.nanoseconds
@@ -115,16 +122,15 @@ struct LiveArchive {
         try JobFailure.catchingFiles { () throws(FileError) in try Files.createDirectory(path) }
         var copy: TableCopy?
         defer { if copy == nil { try? self.folder.remove(copy: id) } }
-        let order: JSONValue = ["archive": .integer(self.id), "copy": .integer(id)]
+        let request = NodeAPI.CopyRequest { ($0.archive, $0.copy) = (self.id, id) }
         for place in chosen {
-            let answer = self.context.post("copy", order, nodes[place].port, milliseconds: 20_000)
-            guard answer?.status == 200 else {
-                trouble = answer?.json["error"]?.string ?? trouble
-                return nil
-            }
+            let port = nodes[place].port
+            let result = self.context.call(NodeAPI.copy, request, port, milliseconds: 20_000)
+            if case .failure(let error) = result { trouble = error.message }
+            guard case .success = result else { return nil }
         }
         var stores: [(name: String, store: any ReadableStore)] = []
-        for name in chosen.compactMap({ nodes[$0].json["node"]?.string }) {
+        for name in chosen.map({ nodes[$0].response.node }) {
             stores.append((name, try self.narrow(path + "/" + name, to: wanted)))
         }
         copy = try JobFailure.catching { () throws(ArchiveError) in

@@ -25,7 +25,7 @@ struct TableAtMoment {
         let isLive = source["archive"]?.uint64 != nil
         self.folder = VaultFolder(try source.required("folder", \.string), try context.keys())
         var timeline = try self.folder.timeline()
-        var trouble: String?
+        var trouble: LiveArchive.Trouble?
         if isLive {
             let patience = takesEarlier ? Self.patience : JobContext.patience
             (timeline, trouble) = try LiveArchive(source, context).reach(moment, for: patience) {
@@ -38,7 +38,7 @@ struct TableAtMoment {
             self.table = try timeline.table(at: moment, since: since)
         } catch {
             var failure = JobFailure(error)
-            if let trouble { failure.message += "; " + trouble }
+            if let trouble { failure.message += "; " + trouble.text }
             // Nothing is added to a backup: what it lacks it has lost.
             guard case .unreached = error, !isLive else { throw failure }
             throw JobFailure(.damaged(failure.message))

@@ -29,14 +29,14 @@ enum TendJob {
             let wantsCopy =
                 isBroken || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax
             // Without a quorum the copy would time out, and delay restores until then.
-            if wantsCopy, trouble != LiveArchive.noQuorum {
+            if wantsCopy, trouble != .noQuorum {
                 do throws(JobFailure) {
                     let schema = try TargetTable(context.order).rules(context).schema
                     try archive.keep(try archive.copy(schema).copy)
                     try? Files.remove(folder.damageMark)
                     trouble = nil
                 } catch {
-                    trouble = trouble ?? error.message
+                    trouble = trouble ?? .failure(error.message)
                 }
             }
             timeline = try self.trim(folder, retention, now: now)
@@ -50,7 +50,7 @@ enum TendJob {
             "bytes": .integer(folder.bytes),
             "copies": .integer(timeline.copies.count),
             "limitedBy": .string(self.limit(of: timeline, folder)),
-            "trouble": trouble.map { .string($0) } ?? .null,
+            "trouble": trouble.map { .string($0.text) } ?? .null,
         ]
     }
 

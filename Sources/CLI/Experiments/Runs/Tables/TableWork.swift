@@ -1,4 +1,5 @@
 public import CommandKit
+import ControlAPI
 public import EventLoop
 import HTTPClient
 public import JSON
@@ -70,15 +71,10 @@ import Primitives
         let client = TableClient(self.cluster.state, on: self.loop)
         while (try? await client.describe(name, in: self.region))?["TableStatus"] != "ACTIVE" {
             // The service does not tell why a restore failed: its table is just gone.
-            let jobs = (try? await self.cluster.ask("GET", "/v1/backups"))?.list("jobs")
-            let job = jobs?.last {
-                $0["table"]?.string == name && $0["region"]?.string == self.region
-            }
-            if job?["status"] == "failed" {
-                throw ClusterError(
-                    job?["failure"]?["message"]?.string ?? "the job failed",
-                    hint: ""
-                )
+            let jobs = try? await self.cluster.call(SupervisorAPI.backups).jobs
+            let job = jobs?.last { $0.table == name && $0.region == self.region }
+            if let job, job.status == "failed" {
+                throw ClusterError(job.failure?.message ?? "the job failed", hint: "")
             }
             try await self.rest(milliseconds: 20, until: deadline, "\(name) is not active yet")
         }
