@@ -1,6 +1,5 @@
 import CommandKit
 public import ControlAPI
-public import JSON
 
 extension Picture {
     /// Adds the active faults.
@@ -29,11 +28,11 @@ extension Picture {
         if self.right.id == region { self.right.trouble = text }
     }
 
-    /// Adds how many changes wait on each side (`GET /v1/lag`).
-    public mutating func show(lag: JSONValue) {
-        for way in lag.list("lag") {
-            let waiting = way["backlogChanges"]?.int ?? 0
-            switch (way["source"]?.string, way["destination"]?.string) {
+    /// Adds how many changes wait on each side.
+    public mutating func show(lag: [SupervisorAPI.LagEntry]) {
+        for way in lag {
+            let waiting = Int(way.backlogChanges ?? 0)
+            switch (way.source, way.destination) {
             case (self.left.id, self.right.id): self.line.waitingRightward = waiting
             case (self.right.id, self.left.id): self.line.waitingLeftward = waiting
             default: break

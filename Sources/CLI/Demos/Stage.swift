@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import Experiments
 import Glibc
@@ -131,11 +132,13 @@ import Topology
         return CacheCustomer(beside: customer, port: port, on: self.loop)
     }
 
-    func ask(_ page: String) async throws(ClusterError) -> JSONValue {
+    func call<Response>(
+        _ route: Route<NoParameters, Response>
+    ) async throws(ClusterError) -> Response {
         guard let cluster = self.cluster else {
             throw ClusterError("no cluster is running", hint: "")
         }
-        return try await cluster.ask("GET", page)
+        return try await cluster.call(route)
     }
 
     /// An operator in Virginia.
@@ -257,10 +260,10 @@ import Topology
     func leaders(
         in region: Customer
     ) async throws(ClusterError) -> [(node: String, items: UInt64)] {
-        let status = try await self.ask("/v1/status")
-        let report = status.list("regions").first { $0["name"]?.string == region.region }
-        return TableReport.all(in: report ?? .null).flatMap(\.partitions).map { partition in
-            (partition.lead?["leader"]?.string ?? "", partition.lead?["items"]?.uint64 ?? 0)
+        let regions = try await self.call(SupervisorAPI.status).regions
+        let tables = regions.filter { $0.name == region.region }.flatMap(TableReport.all)
+        return tables.flatMap(\.partitions).map {
+            ($0.lead?.leader ?? "", UInt64($0.lead?.items ?? 0))
         }
     }
 
@@ -332,8 +335,8 @@ import Topology
             .init(self.virginia.region, "Virginia", virginia),
             .init(self.ireland.region, "Ireland", ireland)
         )
-        if let faults = try? await self.ask("/v1/faults") { picture.show(faults: faults) }
-        if withQueues, let lag = try? await self.ask("/v1/lag") { picture.show(lag: lag) }
+        if let faults = try? await self.call(SupervisorAPI.faults).faults { picture.show(faults: faults) }
+        if withQueues, let lag = try? await self.call(SupervisorAPI.lag).lag { picture.show(lag: lag) }
         return picture
     }
 }

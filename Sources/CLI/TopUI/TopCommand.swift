@@ -1,4 +1,5 @@
 public import CommandKit
+import ControlAPI
 import Dashboard
 import EventLoop
 import Glibc
@@ -61,7 +62,8 @@ public enum TopCommand {
         of cluster: ClusterState,
         width: Int?
     ) throws(ClusterError) -> String {
-        let json = try ControlClient(cluster: cluster).ask("GET", "/v1/film?last=600")
+        let json = try ControlClient(cluster: cluster)
+            .call(SupervisorAPI.film, .init { $0.last = 600 }).json
         guard let film = FilmCopy(json) else {
             throw ClusterError(
                 "the supervisor returned no valid timeline",

@@ -1,6 +1,6 @@
 import CommandKit
+import ControlAPI
 import DataCommands
-import JSON
 import Testing
 
 @Suite("Moments") struct MomentTests {
@@ -42,17 +42,21 @@ import Testing
     private func moments(
         _ relation: String,
         a: (stamp: Int, lead: Int?),
-        b: (stamp: Int, lead: Int?)
+        b: (stamp: Int, lead: Int?),
+        wrongClock: (region: String, lead: Int)? = nil
     ) -> String {
-        func side(_ region: String, _ write: (stamp: Int, lead: Int?)) -> JSONValue {
-            [
-                "region": .string(region), "time": .string("\(write.stamp * 1_000_000)"),
-                "leadNs": write.lead.map { .integer($0 * 1_000_000) } ?? .null,
-            ]
+        func side(_ region: String, _ write: (stamp: Int, lead: Int?)) -> NodeAPI.Conflict.Write {
+            .init {
+                ($0.region, $0.time) = (region, "\(write.stamp * 1_000_000)")
+                $0.leadNs = write.lead.map { Int64($0) * 1_000_000 }
+            }
         }
-        let moments = ConflictMoments([
-            "relation": .string(relation), "winner": side("a", a), "loser": side("b", b),
-        ])
+        var conflict = SupervisorAPI.Conflict()
+        (conflict.relation, conflict.winner, conflict.loser) = (relation, side("a", a), side("b", b))
+        if let (region, lead) = wrongClock {
+            conflict.wrongClock = .init { ($0.region, $0.leadNs) = (region, lead * 1_000_000) }
+        }
+        let moments = ConflictMoments(conflict)
         return (moments.regions + ["c"]).map { "\($0) \(moments.moment(in: $0) / 1_000_000)" }
             .joined(separator: ", ")
     }
@@ -60,19 +64,11 @@ import Testing
     @Test("a moment is before both writes of a conflict, whatever their clocks said")
     func conflicts() {
         // Its commit took a second, which only the clock's known error tells.
-        let slow = ConflictMoments([
-            "winner": ["region": "a", "time": "9000000000", "leadNs": 7_000_000_000],
-            "loser": ["region": "b", "time": "3000000000", "leadNs": 0],
-            "wrongClock": ["region": "a", "leadNs": 8_000_000_000],
-        ])
-        #expect(slow.moment(in: "a") == 995_000_000)
+        let slow = self.moments("", a: (9000, 7000), b: (3000, 0), wrongClock: ("a", 8000))
+        #expect(slow == "a 995, b 995, c 995")
         // The loser wrote at 5000, by a clock that was behind: what came since 2000 is good.
-        let behind = ConflictMoments([
-            "winner": ["region": "a", "time": "9000000000", "leadNs": 0],
-            "loser": ["region": "b", "time": "2000000000", "leadNs": -3_000_000_000],
-            "wrongClock": ["region": "b", "leadNs": -5_000_000_000],
-        ])
-        #expect(behind.moment(in: "b") == 4_900_000_000)
+        let behind = self.moments("", a: (9000, 0), b: (2000, -3000), wrongClock: ("b", -5000))
+        #expect(behind == "b 4900, a 4900, c 4900")
         #expect(
             self.moments("concurrent", a: (3000, -1), b: (2000, nil)) == "b 1995, a 2995, c 1995"
         )

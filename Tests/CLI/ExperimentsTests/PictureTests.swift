@@ -24,11 +24,11 @@ import Testing
         #expect(Self.regions.lines(.plain).joined(separator: "\n") == lines)
     }
 
-    @Test("faults and what waits are shown where they are") func broken() throws {
+    @Test("faults and what waits are shown where they are") func broken() {
         var picture = Self.regions
         picture.right.rows[0].value = nil
         picture.show(faults: Self.faults)
-        picture.show(lag: try JSONValue(parsing: Array(Self.lag.utf8)))
+        picture.show(lag: Self.lag)
         let lines = """
             ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
             │ counter    10                │12 queued ▶ │ counter     –                │
@@ -48,12 +48,13 @@ import Testing
         return FaultStatus { ($0.kind, $0.title, $0.healing) = (kind, title, healing) }
     }
 
-    private static let lag = """
-        {"lag": [
-          {"source": "us-east-1", "destination": "eu-west-1", "backlogChanges": 12},
-          {"source": "eu-west-1", "destination": "us-east-1", "backlogChanges": 8}
-        ]}
-        """
+    private static let lag = [("us-east-1", "eu-west-1", 12), ("eu-west-1", "us-east-1", 8)].map {
+        (source: String, destination: String, changes: UInt64) in
+        SupervisorAPI.LagEntry {
+            ($0.base.source, $0.base.destination) = (source, destination)
+            $0.extra.backlogChanges = changes
+        }
+    }
 
     @Test("colours add nothing but colour") func colours() {
         let plain = Self.regions.lines(.plain)

@@ -1,4 +1,4 @@
-public import JSON
+public import ControlAPI
 
 /// The latest moment at which a region held neither of the two writes of a conflict.
 ///
@@ -16,25 +16,23 @@ public struct ConflictMoments {
     private let writers: [(region: String, before: UInt64)]
     private let isConcurrent: Bool
 
-    /// - Parameter conflict: as `atoll conflicts ID --json` has it.
-    public init(_ conflict: JSONValue) {
-        let clock = conflict["wrongClock"] ?? .null
-        self.writers = [conflict["winner"], conflict["loser"]].map { side in
-            let region = side?.text("region") ?? ""
-            let stamp = side?["time"]?.string.flatMap { Int($0) } ?? 0
-            let lead = side?["leadNs"]?.int ?? clock["leadNs"]?.int ?? 0
-            let error = clock.text("region") == region ? clock["leadNs"]?.int ?? 0 : 0
+    public init(_ conflict: SupervisorAPI.Conflict) {
+        let clock = conflict.wrongClock
+        self.writers = [conflict.winner, conflict.loser].map { side in
+            let (stamp, own) = (Int(side.time) ?? 0, side.leadNs.map { Int($0) })
+            let lead = own ?? clock?.leadNs ?? 0
+            let error = clock?.region == side.region ? clock?.leadNs ?? 0 : 0
             let ahead = max(lead > 0 ? lead + Self.commitMargin : 0, max(0, error) + Self.margin)
             var before = stamp - ahead
             // The stamp of a clock that is behind is before good writes too. Where no clock is
             // known to be, a stamp long before its commit tells of a slow commit.
-            if error < 0, let own = side?["leadNs"]?.int {
+            if error < 0, let own {
                 let committed = stamp - own - Self.commitMargin
                 before = max(before, min(committed, stamp - error - Self.margin))
             }
-            return (region, UInt64(clamping: before))
+            return (side.region, UInt64(clamping: before))
         }.sorted { $0.before < $1.before }
-        self.isConcurrent = conflict.text("relation") == "concurrent"
+        self.isConcurrent = conflict.relation == "concurrent"
     }
 
     /// Those that wrote; the first has the item as the earlier write found it.

@@ -118,22 +118,21 @@ struct RestoreCommand {
 
     /// Shows what the item of a conflict was: the proof that the moment was the right one.
     private func item(of point: RestorePoint, in name: String, _ region: String) -> JSONValue? {
-        guard let conflict = point.conflict, conflict.text("table") == point.table,
-            let key = conflict["key"]
-        else { return nil }
+        guard let conflict = point.conflict, conflict.table == point.table else { return nil }
+        let key = conflict.key
         let request: JSONValue = ["TableName": .string(name), "Key": key, "ConsistentRead": true]
         guard let answer = try? self.errand.send("GetItem", request, in: region).get() else {
             return nil
         }
         let item = answer["Item"]
-        let names = conflict.list("differences").map { $0.text("attribute") }
+        let names = conflict.differences.map(\.attribute)
         let values = names.filter { key[$0] == nil }.prefix(6).map { name in
             item?[name].map { "\(name)=\(KeyText.value($0))" } ?? "no \(name)"
         }
         var text = "  \(KeyText.key(key)) " + (item == nil ? "did not exist yet" : "existed")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }
         self.voice.say(CellText.line(text))
-        if item != nil, item == conflict["winner"]?["item"] || item == conflict["loser"]?["item"] {
+        if item != nil, item == conflict.winner.item || item == conflict.loser.item {
             let doubt =
                 "  this equals one of the conflicting writes; if the item differed before, use "
                 + "--to with an earlier time"

@@ -1,7 +1,5 @@
 import CommandKit
 import ControlAPI
-import HTTP
-import JSON
 
 /// What a restore is made of: a backup, or a moment of one region's continuous backups.
 struct RestorePoint {
@@ -10,7 +8,7 @@ struct RestorePoint {
     /// Nil for the latest one.
     var moment: UInt64?
     var backup: BackupList.Backup?
-    var conflict: JSONValue?
+    var conflict: SupervisorAPI.Conflict?
 
     /// What the command line asks for.
     init(_ errand: Errand) throws(ClusterError) {
@@ -28,9 +26,9 @@ struct RestorePoint {
             (self.moment, self.backup) = (backup.momentNs, backup)
         } else if let id = command.value("--before-conflict") {
             let conflict = try ControlClient(cluster: errand.cluster)
-                .ask("GET", "/v1/conflicts/" + PercentCoding.encoded(id))
+                .call(SupervisorAPI.conflict, .init { $0.id = id }).value
             // Another table may be wanted as it was then, too.
-            self.table = command.positional(0) ?? conflict.text("table")
+            self.table = command.positional(0) ?? conflict.table
             let moments = ConflictMoments(conflict)
             self.region = try Self.region(self.table, moments.regions, errand, moments.moment)
             (self.moment, self.conflict) = (moments.moment(in: self.region), conflict)
@@ -98,6 +96,6 @@ struct RestorePoint {
         let time = self.moment.map { TimeText.moment($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.name))" } ?? "")
-            + (self.conflict.map { ", before both writes of \($0.text("id"))" } ?? "")
+            + (self.conflict.map { ", before both writes of \($0.id)" } ?? "")
     }
 }

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import JSON
 
 /// One order, a function in each of two regions, and the customer gets two e-mails.
@@ -54,9 +55,9 @@ import JSON
     /// Returns when both regions have called the function for all orders.
     private func waitForCalls(_ stage: Stage) async throws(ClusterError) {
         try await stage.wait(until: "both regions have called the function") {
-            let triggers = (try? await stage.ask("/v1/triggers"))?.list("triggers") ?? []
+            let triggers = (try? await stage.call(SupervisorAPI.triggers))?.triggers ?? []
             return triggers.count == 2
-                && triggers.allSatisfy { $0["taken"]?.int == self.orders.count }
+                && triggers.allSatisfy { $0.taken == UInt64(self.orders.count) }
         }
     }
 

@@ -1,4 +1,5 @@
 public import CommandKit
+import ControlAPI
 import JSON
 import Pricing
 import Topology
@@ -29,9 +30,9 @@ public struct CostCommand {
     }
 
     private func run() throws -> Int32 {
-        let target = try self.target()
+        let request = try self.request()
         let prices = try self.prices()
-        let (name, json) = try self.command.positional(0).map(Self.kept) ?? self.ask(target)
+        let (name, json) = try self.command.positional(0).map(Self.kept) ?? self.ask(request)
         guard let observation = Observation(json) else {
             throw ClusterError("the traffic of \(name) cannot be read", hint: "")
         }
@@ -44,8 +45,7 @@ public struct CostCommand {
         return ExitCode.done
     }
 
-    /// What the supervisor is asked.
-    private func target() throws(UsageError) -> String {
+    private func request() throws(UsageError) -> SupervisorAPI.TrafficRequest {
         if let run = self.command.positional(0),
             let option = ["--since", "--cluster"].first(where: self.command.has)
         {
@@ -54,14 +54,14 @@ public struct CostCommand {
                 hint: "Leave out one of them."
             )
         }
-        guard let text = self.command.value("--since") else { return "/v1/traffic" }
+        guard let text = self.command.value("--since") else { return .init() }
         guard let span = try? Quantity.duration(text), span >= 1_000_000_000 else {
             throw UsageError(
                 "--since \(text) is not a duration of 1s or more",
                 hint: "For example: --since 10m"
             )
         }
-        return "/v1/traffic?idle=1&lastMs=\(span / 1_000_000)"
+        return .init { ($0.idle, $0.lastMs) = ("1", span / 1_000_000) }
     }
 
     /// Later files go over earlier ones, and all over the built-in prices.
@@ -83,7 +83,9 @@ public struct CostCommand {
         return list
     }
 
-    private func ask(_ target: String) throws(ClusterError) -> (name: String, json: JSONValue) {
+    private func ask(
+        _ request: SupervisorAPI.TrafficRequest
+    ) throws(ClusterError) -> (name: String, json: JSONValue) {
         let cluster: ClusterState
         do throws(ClusterError) {
             cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
@@ -94,7 +96,8 @@ public struct CostCommand {
             let hint = error.hint + "\n  For the latest run: atoll cost \(run.name)"
             throw ClusterError(error.message, hint: hint)
         }
-        return (cluster.name, try ControlClient(cluster: cluster).ask("GET", target))
+        let reply = try ControlClient(cluster: cluster).call(SupervisorAPI.traffic, request)
+        return (cluster.name, reply.json)
     }
 
     private static func kept(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)

@@ -438,12 +438,10 @@ import Topology
         }
         self.progress.say("healed; waiting for replication to catch up")
         do throws(ClusterError) {
-            let page = "/v1/diff?waitMs=\(Self.convergenceMilliseconds)"
-            let report = try await self.cluster.ask("GET", page)
-            switch report["result"]?.string {
-            case "equal": self.events.difference = nil
-            case "different": self.events.difference = "the regions differ"
-            default: self.events.difference = "not every region could be compared"
+            switch try await self.compareRegions() {
+            case .equal: self.events.difference = nil
+            case .different: self.events.difference = "the regions differ"
+            case .undecided: self.events.difference = "not every region could be compared"
             }
         } catch {
             self.events.difference = error.message
@@ -460,7 +458,12 @@ import Topology
             await self.loop.sleep(milliseconds: 20)
         }
         // What has not arrived by then, the figures tell.
-        _ = try? await self.cluster.ask("GET", "/v1/diff?waitMs=\(Self.convergenceMilliseconds)")
+        _ = try? await self.compareRegions()
+    }
+
+    private func compareRegions() async throws(ClusterError) -> SupervisorAPI.Diff.Outcome {
+        let request = SupervisorAPI.DiffRequest { $0.waitMs = UInt64(Self.convergenceMilliseconds) }
+        return try await self.cluster.call(SupervisorAPI.diff, request).result
     }
 
     /// At least, and at most: clients need their time to come back.

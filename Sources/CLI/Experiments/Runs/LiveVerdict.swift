@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import JSON
@@ -21,6 +22,8 @@ import Primitives
         var waiting: Int?
     }
 
+    private typealias Line = SupervisorAPI.ExperimentProgress.Expectation
+
     private let plan: ExperimentPlan
     private let cluster: RunCluster
     private let previous: JSONValue?
@@ -35,7 +38,7 @@ import Primitives
     private var isRefused = false
     /// Another run shows there how it stands.
     var onRefusal: () -> Void = {}
-    private var lines: [JSONValue]
+    private var lines: [Line]
 
     private static let interval: Nanoseconds = .seconds(1)
     /// Measuring takes a twentieth of the time: the machine is the cluster's.
@@ -116,7 +119,7 @@ import Primitives
     }
 
     /// Only what no later event can mend is called broken before the end.
-    private func line(_ expectation: Expectation, _ reading: Reading?) -> JSONValue {
+    private func line(_ expectation: Expectation, _ reading: Reading?) -> Line {
         let unit = expectation.subject.unit
         let isBroken = reading.map { expectation.isBrokenForGood(by: $0) } ?? false
         return self.line(
@@ -132,26 +135,23 @@ import Primitives
         limit: String,
         measured: String?,
         _ result: String
-    ) -> JSONValue {
+    ) -> Line {
         let former = self.previous?.list("expectations").first { $0["text"]?.string == text }
-        return [
-            "text": .string(text), "limit": .string(limit),
-            "measured": measured.map { .string($0) } ?? .null,
-            "previous": former?["measured"] ?? .null, "result": .string(result),
-        ]
+        return Line {
+            ($0.text, $0.limit, $0.measured, $0.result) = (text, limit, measured, result)
+            $0.previous = former?["measured"]?.string
+        }
     }
 
     private func show(_ glance: Glance, _ state: String) async {
-        let body: JSONValue = [
-            "title": .string(self.plan.title), "state": .string(state),
-            "faultAtNs": glance.faultAt.map { .integer($0) } ?? .null,
-            "isServed": glance.unserved.map { .bool($0.isEmpty) } ?? .null,
-            "unserved": .array((glance.unserved ?? []).map { .string($0) }),
-            "waiting": glance.waiting.map { .integer($0) } ?? .null,
-            "expectations": .array(self.lines), "again": .string("atoll replay \(self.run)"),
-        ]
+        let progress = SupervisorAPI.ExperimentProgress {
+            ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, glance.faultAt)
+            ($0.isServed, $0.unserved) = (glance.unserved?.isEmpty, glance.unserved ?? [])
+            $0.waiting = glance.waiting.map { UInt64(clamping: $0) }
+            ($0.expectations, $0.again) = (self.lines, "atoll replay \(self.run)")
+        }
         // Nobody needs to see it: the run goes on all the same.
-        let answer = await self.cluster.tell("/v1/experiment", body)
+        let answer = await self.cluster.show(progress)
         if answer == 409, !self.isRefused {
             self.isRefused = true
             self.onRefusal()

@@ -1,6 +1,6 @@
 import CommandKit
+import ControlAPI
 import EventLoop
-import JSON
 import Primitives
 
 /// Functions that the table of a load calls, and whether functions have got everything.
@@ -19,10 +19,9 @@ import Primitives
     /// The regions that lack such a function: a cluster that ran a load before has them.
     func missing(_ regions: [String]) async throws(ClusterError) -> [String] {
         guard !regions.isEmpty else { return [] }
-        let known = try await self.cluster.ask("GET", "/v1/triggers").list("triggers").filter {
-            $0["table"]?.string == LoadGenerator.table && $0["command"]?.string == Self.function
-                && $0["ended"]?.bool != true
-        }.compactMap { $0["region"]?.string }
+        let known = try await self.cluster.call(SupervisorAPI.triggers).triggers.filter {
+            $0.table == LoadGenerator.table && $0.command == Self.function && !$0.ended
+        }.map(\.region)
         return regions.filter { !known.contains($0) }
     }
 
@@ -34,17 +33,15 @@ import Primitives
     func wait() async -> String? {
         let deadline = self.loop.now + Self.patience
         while true {
-            let report = try? await self.cluster.ask("GET", "/v1/triggers", patience: 5_000)
+            let report = try? await self.cluster
+                .call(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
             guard let report else { return "trigger progress is unavailable" }
-            let waiting = report.list("triggers").filter { trigger in
-                trigger["enabled"]?.bool == true
-                    && (trigger["known"]?.bool != true || trigger["behind"]?.bool == true
-                        || trigger["waiting"]?.int ?? 0 > 0)
+            let waiting = report.triggers.filter {
+                $0.enabled && (!$0.known || $0.behind || $0.waiting ?? 0 > 0)
             }
             guard let first = waiting.first else { return nil }
             guard self.loop.now < deadline else {
-                let region = first["region"]?.string ?? ""
-                return "a trigger function in \(region) had not received every change"
+                return "a trigger function in \(first.region) had not received every change"
             }
             await self.loop.sleep(milliseconds: 100)
         }

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import Glibc
@@ -109,7 +110,7 @@ struct RealRun {
     /// At another scale the times of the file would mean something else.
     @MainLoop private func checkTime(of cluster: RunCluster) async throws(ClusterError) {
         let time = self.plan.time
-        let factor = try await cluster.ask("GET", "/v1/status")["time"]?.uint64 ?? 1
+        let factor = try await cluster.call(SupervisorAPI.status).time ?? 1
         guard factor != time.factor else { return }
         throw ClusterError(
             "the experiment's time scale is ×\(time.factor), but \(cluster.state.name) "

@@ -7,7 +7,7 @@ import ExperimentMetrics
 import Glibc
 import HTTP
 import HTTPClient
-public import JSON
+import JSON
 import Primitives
 public import Topology
 
@@ -176,8 +176,9 @@ public import Topology
         _ request: Request = Request(),
         timeoutMilliseconds: UInt64 = 120_000
     ) async throws(ClusterError) -> Response {
-        let (target, body) = route.encode(request)
-        let json = try await self.ask(route.method.name, target, body, patience: timeoutMilliseconds)
+        let json = try await self.send(
+            route.request(request, port: self.port, timeoutMilliseconds: timeoutMilliseconds)
+        )
         do throws(JSONMismatch) {
             return try json.decoded()
         } catch {
@@ -188,19 +189,9 @@ public import Topology
         }
     }
 
-    public func ask(
-        _ method: String,
-        _ target: String,
-        _ body: JSONValue? = nil,
-        patience milliseconds: UInt64 = 120_000
-    ) async throws(ClusterError) -> JSONValue {
-        let request = HTTPClient.Request(
-            method,
-            target,
-            port: self.state.controlPort,
-            body: body,
-            timeoutMilliseconds: milliseconds
-        )
+    private var port: UInt16 { self.state.controlPort }
+
+    private func send(_ request: HTTPClient.Request) async throws(ClusterError) -> JSONValue {
         switch await self.http.send(request) {
         case .success(let answer) where answer.status == 200: return answer.json ?? .null
         case .success(let answer):
@@ -228,18 +219,16 @@ public import Topology
             ("target", target),
         ]
         let query = parts.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
-        return try await self.ask("POST", "/v1/service?" + query, body, patience: 30_000)
+        let url = "/v1/service?" + query
+        return try await self.send(
+            .init("POST", url, port: self.port, body: body, timeoutMilliseconds: 30_000)
+        )
     }
 
-    /// Puts something there; gives the status of the answer, nil without one.
-    func tell(_ target: String, _ body: JSONValue) async -> Int? {
-        let request = HTTPClient.Request(
-            "PUT",
-            target,
-            port: self.state.controlPort,
-            body: body,
-            timeoutMilliseconds: 1_000
-        )
+    /// Shows a run on the dashboard; returns the HTTP status, or nil without a response.
+    func show(_ progress: SupervisorAPI.ExperimentProgress) async -> Int? {
+        let request = SupervisorAPI.showExperiment
+            .request(progress, port: self.port, timeoutMilliseconds: 1_000)
         return try? await self.http.send(request).get().status
     }
 
@@ -266,54 +255,49 @@ public import Topology
 
     /// What it showed in the last seconds, as JSON; nil when it does not tell.
     func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
-        await self.page("/v1/film?last=\(seconds)")
+        await self.body(SupervisorAPI.film, .init { $0.last = seconds })
     }
 
     /// What its tables are used for counts from now on.
     func beginTraffic() async {
         self.trafficSince = self.loop.now
-        _ = try? await self.ask("POST", "/v1/usage/collect", [:], patience: 10_000)
+        _ = try? await self.call(SupervisorAPI.collectUsage, timeoutMilliseconds: 10_000)
     }
 
     /// What its tables were used for, likewise.
     func traffic() async -> [UInt8]? {
-        await self.page("/v1/traffic?lastMs=\((self.loop.now - self.trafficSince) / 1_000_000)")
+        let elapsed = (self.loop.now - self.trafficSince) / 1_000_000
+        return await self.body(SupervisorAPI.traffic, .init { $0.lastMs = elapsed })
     }
 
-    private func page(_ target: String) async -> [UInt8]? {
-        let page = HTTPClient.Request(
-            "GET",
-            target,
-            port: self.state.controlPort,
-            timeoutMilliseconds: 10_000
-        )
-        guard case .success(let answer) = await self.http.send(page), answer.status == 200 else {
-            return nil
-        }
-        return answer.body
+    /// Returns a response as it was sent, without parsing it.
+    private func body<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request
+    ) async -> [UInt8]? {
+        let request = route.request(request, port: self.port, timeoutMilliseconds: 10_000)
+        let answer = try? await self.http.send(request).get()
+        return answer?.status == 200 ? answer?.body : nil
     }
 
     /// Waits until health checks have decided on each region by the tables that there are now.
     func awaitChecks() async throws(ClusterError) {
-        var route = try await self.ask("GET", "/v1/route", patience: 10_000)
-        let interval = route["intervalMs"]?.uint64 ?? 0
-        for _ in 0..<(route["threshold"]?.uint64 ?? 0) + 1 {
-            await self.loop.sleep(milliseconds: interval + (route["timeoutMs"]?.uint64 ?? 0))
-            route = try await self.ask("GET", "/v1/route", patience: 10_000)
-            if route.list("regions").allSatisfy({ $0["streak"]?.uint64 == 0 }) { return }
+        var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        for _ in 0...route.threshold {
+            await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
+            route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+            if route.regions.allSatisfy({ $0.streak == 0 }) { return }
         }
     }
 
     /// What its global endpoint has done lately.
     func routes() async -> [RouteChange] {
-        guard let status = try? await self.ask("GET", "/v1/route", patience: 10_000) else {
+        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000) else {
             return [RouteChange(.forgotten, at: .max)]
         }
-        let events: [RouteEvent] = status.list("events").compactMap {
-            guard let kind = RouteEvent.Kind(rawValue: $0["kind"]?.string ?? ""),
-                let time = $0["at"]?.uint64
-            else { return nil }
-            return RouteEvent(at: Instant(nanoseconds: time), kind, $0["region"]?.string ?? "")
+        let events: [RouteEvent] = status.events.compactMap {
+            guard let kind = RouteEvent.Kind(rawValue: $0.kind) else { return nil }
+            return RouteEvent(at: Instant(nanoseconds: $0.at), kind, $0.region)
         }
         return RouteChange.all(of: events)
     }

@@ -99,8 +99,8 @@ import Primitives
                 guard let load = self.load else { throw ClusterError(Self.lackOfLoad, hint: "") }
                 try load.failOver(from: from, to: to)
             case .route(let region, let isOn):
-                let body: JSONValue = ["region": .string(region), "on": .bool(isOn)]
-                _ = try await self.cluster.ask("POST", "/v1/route", body)
+                let request = RouteSwitch { ($0.region, $0.on) = (region, isOn) }
+                try await self.cluster.call(SupervisorAPI.switchRoute, request)
             case .table(let work):
                 let start = self.loop.now
                 let outcome = try await self.runbook.take(work, origin: origin)

@@ -1,5 +1,5 @@
 import CommandKit
-import JSON
+import ControlAPI
 
 /// How far each region is behind the others with one table, as the supervisor measures it.
 struct RegionLags {
@@ -17,22 +17,21 @@ struct RegionLags {
     private let lags: [String: [Lag]]?
 
     init(of table: String, _ cluster: ClusterState) {
-        guard let json = try? ControlClient(cluster: cluster).ask("GET", "/v1/lag") else {
+        guard let report = try? ControlClient(cluster: cluster).call(SupervisorAPI.lag).value else {
             self.lags = nil
             return
         }
         var lags: [String: [Lag]] = [:]
         // Of each way the longest window, which comes last.
-        for entry in json.list("lag").reversed() where entry["table"]?.string == table {
-            guard let source = entry["source"]?.string, let region = entry["destination"]?.string,
-                lags[region]?.contains(where: { $0.source == source }) != true
+        for entry in report.lag.reversed() where entry.table == table {
+            guard lags[entry.destination]?.contains(where: { $0.source == entry.source }) != true
             else { continue }
-            lags[region, default: []].append(
+            lags[entry.destination, default: []].append(
                 Lag(
-                    source: source,
-                    changes: Measured("backlogChanges", of: entry),
-                    age: Measured("watermarkAgeUs", of: entry),
-                    longest: entry["maxUs"]?.uint64.map { $0 * 1_000 }
+                    source: entry.source,
+                    changes: entry.extra.changes,
+                    age: entry.extra.age,
+                    longest: entry.maxUs.map { $0 * 1_000 }
                 )
             )
         }

@@ -1,5 +1,6 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import HTTPClient
@@ -22,10 +23,8 @@ extension RuleWatch {
             switch move {
             case .end(let outcome): return outcome
             case .countTombstones:
-                let regions = try? await cluster.ask("GET", "/v1/status").list("regions")
-                let tables = regions?.first { $0["name"]?.string == self.region }.map(
-                    TableReport.all
-                )
+                let regions = try? await cluster.call(SupervisorAPI.status).regions
+                let tables = regions?.first { $0.name == self.region }.map(TableReport.all)
                 let count = tables?.first { $0.name == self.table }?.tombstones
                 answer = if case .exact(let count) = count { .integer(count) } else { .null }
             case .ask(let target, let body, let region):
