@@ -4,7 +4,6 @@ import ControlAPI
 import DataCommands
 import Demos
 import Experiments
-import JSON
 import Replays
 import Testing
 
