@@ -335,8 +335,12 @@ import Topology
             .init(self.virginia.region, "Virginia", virginia),
             .init(self.ireland.region, "Ireland", ireland)
         )
-        if let faults = try? await self.call(SupervisorAPI.faults).faults { picture.show(faults: faults) }
-        if withQueues, let lag = try? await self.call(SupervisorAPI.lag).lag { picture.show(lag: lag) }
+        if let faults = try? await self.call(SupervisorAPI.faults).faults {
+            picture.show(faults: faults)
+        }
+        if withQueues, let lag = try? await self.call(SupervisorAPI.lag).lag {
+            picture.show(lag: lag)
+        }
         return picture
     }
 }

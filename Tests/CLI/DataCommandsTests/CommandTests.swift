@@ -49,7 +49,9 @@ import Testing
     func list() throws {
         var list = BackupList { $0.limitBytes = 4_000_000 }
         list.windows = [
-            .init { ($0.table, $0.days, $0.limitedBy, $0.bytes) = ("full", 35, "bytes", 3_900_000) },
+            .init {
+                ($0.table, $0.days, $0.limitedBy, $0.bytes) = ("full", 35, "bytes", 3_900_000)
+            },
             .init { ($0.table, $0.latestNs, $0.trouble) = ("far", 1_000_000_000, "r is silent") },
             .init { ($0.table, $0.region, $0.days) = ("new", "r", 1) },
         ]

@@ -52,7 +52,9 @@ import Testing
             }
         }
         var conflict = SupervisorAPI.Conflict()
-        (conflict.relation, conflict.winner, conflict.loser) = (relation, side("a", a), side("b", b))
+        (conflict.relation, conflict.winner, conflict.loser) = (
+            relation, side("a", a), side("b", b)
+        )
         if let (region, lead) = wrongClock {
             conflict.wrongClock = .init { ($0.region, $0.leadNs) = (region, lead * 1_000_000) }
         }

@@ -337,7 +337,9 @@ import Topology
         // Faults end by themselves; those that commands have made get as long as the commands.
         while !self.isInterrupted {
             let isInTime = self.loop.now < self.deadline
-            guard await self.steps.isBroken(or: { $0.remainingMs != nil && isInTime }) else { return }
+            guard await self.steps.isBroken(or: { $0.remainingMs != nil && isInTime }) else {
+                return
+            }
             await self.pause()
         }
     }

@@ -172,7 +172,7 @@ public import Topology
 
     /// Calls a route of the supervisor, and throws its error if the request fails.
     @discardableResult public func call<Request, Response>(
-        _ route: Route<Request, Response>,
+        _ route: ControlAPI.Route<Request, Response>,
         _ request: Request = Request(),
         timeoutMilliseconds: UInt64 = 120_000
     ) async throws(ClusterError) -> Response {
@@ -272,7 +272,7 @@ public import Topology
 
     /// Returns a response as it was sent, without parsing it.
     private func body<Request, Response>(
-        _ route: Route<Request, Response>,
+        _ route: ControlAPI.Route<Request, Response>,
         _ request: Request
     ) async -> [UInt8]? {
         let request = route.request(request, port: self.port, timeoutMilliseconds: 10_000)
@@ -292,7 +292,8 @@ public import Topology
 
     /// What its global endpoint has done lately.
     func routes() async -> [RouteChange] {
-        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000) else {
+        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        else {
             return [RouteChange(.forgotten, at: .max)]
         }
         let events: [RouteEvent] = status.events.compactMap {

@@ -155,7 +155,8 @@ import Primitives
     /// `isInUse`: a program has yet to do its work, and may have broken something to that end.
     func heal(isInUse: Bool) async {
         guard self.loss == nil, await self.isBroken(or: { _ in !isInUse }) else { return }
-        for id in self.cluster.isOwn ? [String?.none] : self.faults {
+        let ids: [String?] = self.cluster.isOwn ? [nil] : self.faults
+        for id in ids {
             // Healing a fault that has already ended fails.
             _ = try? await self.cluster
                 .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
