@@ -1,8 +1,6 @@
 import ClusterReports
 public import CommandKit
 import ControlAPI
-import HTTP
-import JSON
 
 /// The commands that talk to a running supervisor.
 public struct SupervisorCommands {
@@ -58,13 +56,19 @@ public struct SupervisorCommands {
         case "lag": return try self.lag()
         case "conflicts": return try self.conflicts()
         case "transactions":
-            return try self.show("/v1/transactions") { TransactionView($0, $1).text }
+            return try self.show(SupervisorAPI.transactions) { TransactionView($0, $1).text }
         case "streams":
-            let table = command.positional(0).map { "?table=" + PercentCoding.encoded($0) }
-            return try self.show("/v1/streams" + (table ?? "")) { StreamTable($0, $1).text }
+            let request = SupervisorAPI.StreamsRequest { $0.table = command.positional(0) }
+            return try self.show(SupervisorAPI.streams, request) { StreamTable($0, $1).text }
         case "stream roll": return try self.rollShards()
-        case "partitions": return try self.partitions()
-        case "dax": return try self.caches()
+        case "partitions":
+            return try self.show(SupervisorAPI.partitions, self.filter) {
+                PartitionView($0, $1).text
+            }
+        case "dax":
+            return try self.show(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
+                CacheView($0, $1, choice: command.choice).text
+            }
         case "dax flush": return try self.flushCaches()
         case "route": return try self.route()
         case "route on", "route off": return try self.switchRoute()
@@ -99,28 +103,6 @@ public struct SupervisorCommands {
         get throws(ClusterError) { try ControlClient(for: self.command) }
     }
 
-    func show(
-        _ target: String,
-        _ view: (JSONValue, TextStyle) -> String
-    ) throws(ClusterError) -> Int32 {
-        let json = try self.ask(target)
-        self.console.print(json, for: self.command, or: view(json, self.console.style))
-        return ExitCode.done
-    }
-
-    /// What the supervisor answers; programs read also why it does not do what was asked.
-    private func ask(
-        _ target: String,
-        timeoutMilliseconds: Int = 60_000
-    ) throws(ClusterError) -> JSONValue {
-        let answer = try self.client.send("GET", target, timeoutMilliseconds: timeoutMilliseconds)
-        guard answer.status == 200 else {
-            if self.command.has("--json") { self.console.print(answer.json) }
-            throw ControlClient.error(answer.json, answer.status)
-        }
-        return answer.json
-    }
-
     private func lag() throws(ClusterError) -> Int32 {
         var seconds: Int?
         if let text = self.command.value("--window") {
@@ -130,18 +112,26 @@ public struct SupervisorCommands {
             }
             seconds = Int(span / 1_000_000_000)
         }
-        let isOfIndexes = self.command.has("--indexes")
-        let page = isOfIndexes ? "/v1/lag/indexes" : "/v1/lag"
-        return try self.show(page) { json, style in
-            LagView(json: json, style: style, seconds: seconds, isOfIndexes: isOfIndexes).text
+        guard self.command.has("--indexes") else {
+            return try self.show(SupervisorAPI.lag) {
+                LagView(report: $0, style: $1, seconds: seconds).text
+            }
+        }
+        return try self.show(SupervisorAPI.indexLag) { indexes, style in
+            var view = LagView(
+                report: .init { $0.lag = indexes.lag },
+                style: style,
+                seconds: seconds
+            )
+            (view.isOfIndexes, view.silent) = (true, indexes.silent)
+            return view.text
         }
     }
 
     private func conflicts() throws(ClusterError) -> Int32 {
         if let id = self.command.positional(0) {
-            let target = "/v1/conflicts/" + PercentCoding.encoded(id)
-            return try self.show(target) { json, style in
-                ConflictView(json: json, style: style).whole
+            return try self.show(SupervisorAPI.conflict, .init { $0.id = id }) {
+                ConflictView(style: $1).whole($0)
             }
         }
         let limit = self.command.value("--limit") ?? "50"
@@ -151,88 +141,72 @@ public struct SupervisorCommands {
                 hint: "For example: --limit 10"
             )
         }
-        return try self.show("/v1/conflicts?limit=\(number)") { json, style in
-            ConflictView(json: json, style: style).list
+        return try self.show(SupervisorAPI.conflicts, .init { $0.limit = number }) {
+            ConflictView(style: $1).list($0)
         }
     }
 
-    private var tableAndRegion: [String] {
-        [("table", self.command.positional(0)), ("region", self.command.value("--region"))]
-            .compactMap { name, value in value.map { "\(name)=\(PercentCoding.encoded($0))" } }
-    }
-
-    private func partitions() throws(ClusterError) -> Int32 {
-        try self.show("/v1/partitions?" + self.tableAndRegion.joined(separator: "&")) {
-            PartitionView($0, $1).text
-        }
-    }
-
-    private func caches() throws(ClusterError) -> Int32 {
-        try self.show("/v1/dax/use?" + self.tableAndRegion.joined()) {
-            CacheView($0, $1, choice: self.command.choice).text
+    private var filter: SupervisorAPI.TableFilter {
+        .init {
+            ($0.table, $0.region) = (self.command.positional(0), self.command.value("--region"))
         }
     }
 
     private func flushCaches() throws(ClusterError) -> Int32 {
-        var body: JSONValue = [:]
-        body["table"] = self.command.positional(0).map { .string($0) }
-        body["region"] = self.command.value("--region").map { .string($0) }
-        let json = try self.client.ask("POST", "/v1/dax/flush", body)
-        self.console.print(json, for: self.command, or: CacheView.flushed(json, self.console.style))
-        return json.list("unconfirmed").isEmpty ? ExitCode.done : ExitCode.failed
+        let reply = try self.client.call(SupervisorAPI.flushDax, self.filter)
+        let text = CacheView.flushed(reply.value, self.console.style)
+        self.console.print(reply.json, for: self.command, or: text)
+        return reply.value.unconfirmed.isEmpty ? ExitCode.done : ExitCode.failed
     }
 
     private func capacity() throws(ClusterError) -> Int32 {
         let span = try OptionValue.duration("--since", self.command.value("--since") ?? "60s")
-        let query = self.tableAndRegion + ["last=\(span / 1_000_000_000)"]
-        return try self.show("/v1/capacity?" + query.joined(separator: "&")) {
-            CapacityView(json: $0, style: $1, isOfOneTable: self.command.positional(0) != nil).text
+        let request = SupervisorAPI.CapacityRequest {
+            ($0.table, $0.region) = (self.filter.table, self.filter.region)
+            $0.last = span / 1_000_000_000
+        }
+        return try self.show(SupervisorAPI.capacity, request) {
+            CapacityView(report: $0, style: $1, isOfOneTable: request.table != nil).text
         }
     }
 
     private func rollShards() throws(ClusterError) -> Int32 {
-        var body: JSONValue = ["table": .string(self.command.positionals[0])]
-        if let region = self.command.value("--region") { body["region"] = .string(region) }
-        let json = try self.client.ask("POST", "/v1/streams/roll", body)
-        let lines = json.list("rolled").map { region in
-            let shards = Figures.count(region["shards"]?.int ?? 0, "shard")
-            return "\(region["region"]?.string ?? "?"): \(shards) closed and replaced\n"
+        let request = SupervisorAPI.RollRequest {
+            ($0.table, $0.region) = (self.command.positionals[0], self.filter.region)
         }
-        self.console.print(json, for: self.command, or: lines.joined())
+        let reply = try self.client.call(SupervisorAPI.rollShards, request)
+        let lines = reply.value.rolled.map {
+            "\($0.region): \(Figures.count($0.shards, "shard")) closed and replaced\n"
+        }
+        self.console.print(reply.json, for: self.command, or: lines.joined())
         return ExitCode.done
     }
 
     private func diff() throws(ClusterError) -> Int32 {
         // The deprecated "verify" has its own route, and exits 1 where "diff" is inconclusive.
         let isVerify = self.command.alias == "verify"
-        var wait: UInt64 = 0
-        var parameters: [String] = []
+        var request = SupervisorAPI.DiffRequest()
+        (request.table, request.among) = (self.filter.table, self.command.value("--regions"))
         if let text = self.command.value("--wait") {
-            wait = try OptionValue.duration("--wait", text) / 1_000_000
-            parameters.append("waitMs=\(wait)")
+            request.waitMs = try OptionValue.duration("--wait", text) / 1_000_000
         }
-        if let table = self.command.positional(0) {
-            parameters.append("table=\(PercentCoding.encoded(table))")
-        }
-        if let regions = self.command.value("--regions") {
-            parameters.append("among=\(PercentCoding.encoded(regions))")
-        }
-        let json = try self.ask(
-            (isVerify ? "/v1/verify?" : "/v1/diff?") + parameters.joined(separator: "&"),
-            timeoutMilliseconds: Int(wait) + 60_000
+        let reply = try self.call(
+            isVerify ? SupervisorAPI.verify : SupervisorAPI.diff,
+            request,
+            timeoutMilliseconds: Int(request.waitMs ?? 0) + 60_000
         )
-        let among = self.command.value("--regions").map { " --regions \($0)" } ?? ""
+        let among = request.among.map { " --regions \($0)" } ?? ""
         let view = ComparisonView(
-            json: json,
+            reply.value,
             style: self.console.style,
-            asked: (self.command.positional(0).map { " \($0)" } ?? "") + among,
+            asked: (request.table.map { " \($0)" } ?? "") + among,
             choice: self.command.choice
         )
-        self.console.print(json, for: self.command, or: view.text)
-        switch json["result"]?.string {
-        case "equal": return ExitCode.done
-        case "different": return ExitCode.failed
-        default: return isVerify ? ExitCode.failed : ExitCode.undecided
+        self.console.print(reply.json, for: self.command, or: view.text)
+        switch reply.value.result {
+        case .equal: return ExitCode.done
+        case .different: return ExitCode.failed
+        case .undecided: return isVerify ? ExitCode.failed : ExitCode.undecided
         }
     }
 }

@@ -1,5 +1,3 @@
-public import JSON
-
 /// A stretch of a table's storage keys, from one place up to another.
 ///
 /// Places are bytes in hexadecimal, which keeps their order. They mean the same in every region,
@@ -9,19 +7,12 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     public var to: String
 
     /// Its end lies behind all that is hexadecimal.
-    public static let whole = KeySpan(from: "0000000000000000", to: "g")
+    public static let whole = KeySpan(from: "0000000000000000", to: nil)
 
-    public init(from: String, to: String) {
+    /// A nil `to` is the end of the table.
+    public init(from: String, to: String?) {
         self.from = from
-        self.to = to
-    }
-
-    /// `to` is null at the end of the table.
-    public init(json: JSONValue) {
-        self.init(
-            from: json["from"]?.string ?? Self.whole.from,
-            to: json["to"]?.string ?? Self.whole.to
-        )
+        self.to = to ?? "g"
     }
 
     public static func < (lhs: Self, rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
@@ -56,7 +47,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
 
     /// This span cut at places inside it, which are in order.
     public func cut(at places: [String]) -> [KeySpan] {
-        zip([self.from] + places, places + [self.to]).map(KeySpan.init)
+        zip([self.from] + places, places + [self.to]).map { KeySpan(from: $0, to: $1) }
     }
 
     /// The same keys in as few spans as can be, in order.

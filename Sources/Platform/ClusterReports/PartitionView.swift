@@ -1,30 +1,32 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// `atoll partitions` for people.
 public struct PartitionView {
-    private let json: JSONValue
+    public typealias Listing = SupervisorAPI.Partitions
+
+    private let report: Listing
     private let style: TextStyle
 
     private static let keysMax = 5
     private static let historyMax = 5
 
-    public init(_ json: JSONValue, _ style: TextStyle) {
-        self.json = json
+    public init(_ report: Listing, _ style: TextStyle) {
+        self.report = report
         self.style = style
     }
 
     public var text: String {
-        let tables = self.json.list("tables")
-        let silent = self.json.texts("silent").map {
+        let tables = self.report.tables
+        let silent = self.report.silent.map {
             self.style.yellow("no node in \($0) responds") + ": its partitions are not shown\n"
         }.joined()
         guard !tables.isEmpty else { return "no tables found\n" + silent }
         return tables.map(self.text).joined(separator: "\n") + "\n" + self.limits + silent
     }
 
-    private func text(_ table: JSONValue) -> String {
-        let partitions = table.list("partitions")
+    private func text(_ table: Listing.Table) -> String {
+        let partitions = table.partitions
         var grid = ReportTable(
             indent: 2,
             headings: [
@@ -33,72 +35,70 @@ public struct PartitionView {
             conceding: [.drop("to"), .drop("items"), .shorten("from", to: 12)]
         )
         for partition in partitions { grid.row(Self.row(partition)) }
-        let born = table["bornWith"]?.int ?? 0
+        let born = table.bornWith
         let head =
-            self.style.bold(Self.name(table)) + " in \(table["region"]?.string ?? "?"): "
+            self.style.bold(Self.name(table.table, index: table.index)) + " in \(table.region): "
             + Figures.count(partitions.count, "partition")
             + (born == partitions.count ? "" : ", initially \(born)")
         let lines =
             Self.obstacles(partitions).map(self.style.yellow) + Self.hottest(partitions)
-            + table.list("underWay").map {
+            + table.underWay.map {
                 self.style.yellow("in progress") + ": " + Self.progress($0)
             }
-            + Self.retired(table.list("retired")) + Self.history(table.list("history"))
+            + Self.retired(table.retired) + Self.history(table.history)
         return head + "\n" + grid.rendered(self.style) + lines.map { "  \($0)\n" }.joined()
     }
 
     /// `music`, or `music/by-year` for a global index.
-    public static func name(_ table: JSONValue) -> String {
-        [table["table"]?.string, table["index"]?.string].compactMap { $0 }.joined(separator: "/")
+    public static func name(_ table: String, index: String?) -> String {
+        table + (index.map { "/" + $0 } ?? "")
     }
 
-    private static func row(_ partition: JSONValue) -> [TableCell] {
-        [
-            .number(partition["place"]?.numberText ?? "?"),
-            .plain(Self.place("from", of: partition)), .plain(Self.place("to", of: partition)),
-            .number(partition["items"]?.numberText ?? "–"),
-            .number(partition["bytes"]?.uint64.map(Figures.bytes) ?? "–"),
-            .number(Measured("readUnits", of: partition).text()),
-            .number(Measured("writeUnits", of: partition).text()),
-            partition["leader"]?.string.map(TableCell.plain) ?? .bad("none"),
-            .warning(partition["hotForNs"]?.uint64.map { "hot for " + Figures.duration($0) } ?? ""),
+    private static func row(_ row: Listing.Partition) -> [TableCell] {
+        let reads = Measured(exact: row.readUnits, least: row.readUnitsMin, most: row.readUnitsMax)
+        let writes = Measured(
+            exact: row.writeUnits,
+            least: row.writeUnitsMin,
+            most: row.writeUnitsMax
+        )
+        return [
+            .number("\(row.place)"),
+            .plain(Self.place(row.from, row.fromKey)), .plain(Self.place(row.to, row.toKey)),
+            .number(row.items?.description ?? "–"), .number(row.bytes.map(Figures.bytes) ?? "–"),
+            .number(reads.text()), .number(writes.text()),
+            row.leader.map(TableCell.plain) ?? .bad("none"),
+            .warning(row.hotForNs.map { "hot for " + Figures.duration($0) } ?? ""),
         ]
     }
 
-    /// How far round the circle of tokens a boundary lies, and inside an item collection its key.
-    private static func place(_ name: String, of json: JSONValue) -> String {
-        let token = KeySpan.token(of: json[name]?.string ?? KeySpan.whole.to)
+    /// A boundary's position on the token ring, and its key if it is inside an item collection.
+    private static func place(_ boundary: String?, _ key: String?) -> String {
+        let token = KeySpan.token(of: boundary ?? KeySpan.whole.to)
         let hundredths = (token.multipliedFullWidth(by: 20_000).high + 1) / 2
         let share = "\(hundredths / 100).\(String(100 + hundredths % 100).dropFirst())%"
-        return share + (json[name + "Key"]?.string.map { " " + KeyText.line($0, max: 40) } ?? "")
+        return share + (key.map { " " + KeyText.line($0, max: 40) } ?? "")
     }
 
-    private static func range(_ json: JSONValue) -> String {
-        "\(Self.place("from", of: json)) to \(Self.place("to", of: json))"
-    }
-
-    private static func obstacles(_ partitions: [JSONValue]) -> [String] {
+    private static func obstacles(_ partitions: [Listing.Partition]) -> [String] {
         partitions.compactMap { partition in
-            partition["obstacle"]?.string.map {
-                "partition \(partition["place"]?.numberText ?? "?") cannot be split: \($0)"
-            }
+            partition.obstacle.map { "partition \(partition.place) cannot be split: \($0)" }
         }
     }
 
     /// Only keys of which more is known than is not: of even traffic the sketch has only errors.
-    private static func hottest(_ partitions: [JSONValue]) -> [String] {
+    private static func hottest(_ partitions: [Listing.Partition]) -> [String] {
         var lines: [(least: UInt64, text: String)] = []
         for partition in partitions {
-            let place = partition["place"]?.numberText ?? "?"
-            for key in partition.list("hottestKeys") {
-                let least = key["unitsMin"]?.uint64 ?? 0
+            let place = partition.place
+            for key in partition.hottestKeys {
+                let least = key.unitsMin
                 var rate = "≥ \(least)"
-                if let most = key["unitsMax"]?.uint64 {
+                if let most = key.unitsMax {
                     guard 2 * least >= most else { continue }
                     rate = most == least ? "\(most)" : "\(least) to \(most)"
                 }
                 guard least > 0 else { continue }
-                let name = KeyText.line(key["key"]?.string ?? "", max: 60)
+                let name = KeyText.line(key.key, max: 60)
                 lines.append(
                     (least, "hot key: \(name) consumes \(rate) units/s, in partition \(place)")
                 )
@@ -108,34 +108,35 @@ public struct PartitionView {
     }
 
     /// `split of 0.00% to 25.00% at 12.50%, for its size`.
-    public static func story(_ succession: JSONValue) -> String {
+    public static func story(_ succession: NodeAPI.Succession) -> String {
         let cause =
-            switch succession["cause"]?.string {
+            switch succession.cause {
             case "size": "due to size"
             case "heat": "due to load"
             case "cold": "due to low load"
             default: "requested manually"
             }
-        return "\(succession["kind"]?.string ?? "?") of \(Self.range(succession)) at "
-            + "\(Self.place("at", of: succession)), \(cause)"
-            + (succession["phase"] == "abandoned" ? ": aborted" : "")
+        return "\(succession.kind) of \(Self.place(succession.from, succession.fromKey)) to "
+            + "\(Self.place(succession.to, succession.toKey)) at "
+            + "\(Self.place(succession.at, succession.atKey)), \(cause)"
+            + (succession.phase == "abandoned" ? ": aborted" : "")
     }
 
-    public static func progress(_ succession: JSONValue) -> String {
-        let (copied, all) = (succession["bytesCopied"]?.uint64, succession["bytes"]?.uint64)
+    public static func progress(_ succession: Listing.UnderWay) -> String {
+        let (copied, all) = (succession.bytesCopied, succession.bytes)
         let sizes = [copied, all].map { $0.map(Figures.bytes) ?? "?" }
-        let isFilling = succession["phase"] != "closing"
-        return Self.story(succession) + ": "
+        let isFilling = succession.phase != "closing"
+        return Self.story(succession.base) + ": "
             + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "switching over")
     }
 
     /// Those that wait for nothing are only counted: there may be hundreds.
-    private static func retired(_ partitions: [JSONValue]) -> [String] {
-        let waiting = partitions.filter { !$0.texts("waitsFor").isEmpty }
+    private static func retired(_ partitions: [Listing.Retired]) -> [String] {
+        let waiting = partitions.filter { !$0.waitsFor.isEmpty }
         let kept = Figures.count(partitions.count - waiting.count, "partition")
         return waiting.map {
-            "retired: \(Self.range($0)), waiting for "
-                + $0.texts("waitsFor").map(Self.awaited).joined(separator: ", ")
+            "retired: \(Self.place($0.from, $0.fromKey)) to \(Self.place($0.to, $0.toKey)), "
+                + "waiting for " + $0.waitsFor.map(Self.awaited).joined(separator: ", ")
         }
             + (waiting.count == partitions.count
                 ? [] : ["retired: \(kept), kept temporarily for delayed requests and transactions"])
@@ -150,23 +151,23 @@ public struct PartitionView {
         }
     }
 
-    private static func history(_ successions: [JSONValue]) -> [String] {
+    private static func history(_ successions: [NodeAPI.Succession]) -> [String] {
         let earlier = successions.count - Self.historyMax
         return (earlier > 0 ? ["\(earlier) earlier splits and merges: --json"] : [])
             + successions.suffix(Self.historyMax).map { succession in
-                let time = succession["endedAtNs"]?.uint64.map { TimeText.moment($0) } ?? "?"
+                let time = succession.endedAtNs.map { TimeText.moment($0) } ?? "?"
                 return "\(time) \(Self.story(succession))"
             }
     }
 
     private var limits: String {
-        let limit = { (name: String) in self.json["limits"]?[name]?.uint64 ?? 0 }
-        let period = self.json["periodNs"]?.uint64.map { " in the last " + Figures.duration($0) }
+        let limits = self.report.limits ?? .init()
+        let period = self.report.periodNs.map { " in the last " + Figures.duration($0) }
         return self.style.dim(
             "capacity units per second\(period ?? ""); a partition splits above "
-                + "\(Figures.bytes(limit("bytes"))), or after "
-                + "\(Figures.duration(limit("splitAfterNs"))) of \(limit("readUnits")) reads/s "
-                + "or \(limit("writeUnits")) writes/s"
+                + "\(Figures.bytes(limits.bytes)), or after "
+                + "\(Figures.duration(limits.splitAfterNs)) of \(limits.readUnits) reads/s "
+                + "or \(limits.writeUnits) writes/s"
         ) + "\n"
     }
 }

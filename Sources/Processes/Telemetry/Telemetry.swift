@@ -1,6 +1,7 @@
 import ClusterFiles
 public import ClusterProcesses
 public import CommandKit
+import ControlAPI
 public import Dashboard
 import Primitives
 import Topology
@@ -33,7 +34,7 @@ import Topology
             path: cluster.directory.conflictNumbers
         )
         self.copies = CopyWatch(processes.nodes, on: loop) {
-            await processes.askAll($0, timeoutMilliseconds: 1_000)
+            await processes.poll(NodeAPI.copies, $0, timeoutMilliseconds: 1_000)
         }
         self.usage = UsageDesk(cluster.http, on: loop, gatewayPort: cluster.ports.gateway) {
             processes.nodes
@@ -67,7 +68,7 @@ import Topology
     private func makeCacheWatch() -> CacheWatch {
         let processes = self.processes
         return CacheWatch(on: self.cluster.loop) {
-            await processes.dax.report()
+            await processes.dax.status()
         } nodePorts: { region in
             processes.nodes.filter { $0.region == region && $0.answers }.map(\.port)
         } tell: { [unowned self] kind, text in

@@ -1,9 +1,10 @@
 public import CommandKit
+public import ControlAPI
 import ControlServer
 public import Dashboard
 import EventLoop
 import HTTPClient
-public import JSON
+import JSON
 import Telemetry
 
 /// Films a cluster while it runs: looks every second, keeps the last hour, and shows it to whoever
@@ -93,7 +94,7 @@ import Telemetry
             self.triggers = TriggerWatch(film)
         }
         self.viewers.send("film", self.film.bytes())
-        self.viewers.send("sample", self.sample.json)
+        self.showSample()
         self.isHurried = true
     }
 
@@ -155,28 +156,36 @@ import Telemetry
         let census = self.changes.census
         let tables = self.film.regions.map { census.tableNames(in: $0.name) }
         guard !self.viewers.isEmpty else { return self.sample.makeWay(for: tables) }
-        if await self.sample.look(tables) { self.viewers.send("sample", self.sample.json) }
+        if await self.sample.look(tables) { self.showSample() }
+    }
+
+    private func showSample() {
+        self.viewers.send("sample", JSONValue(encoding: self.sample.report))
     }
 
     /// Begins to make the sample where nobody has a table; viewers see how it comes to be.
-    public func makeSample() async -> JSONValue {
+    public func makeSample() async -> SupervisorAPI.Sample {
         await self.changes.look()
         await self.lookAtSample()
-        guard self.sample.begin() else { return self.sample.json }
+        guard self.sample.begin() else { return self.sample.report }
         MainLoop.start {
             do throws(ClusterError) {
                 try await self.sample.make()
             } catch {
                 self.add(.table, "could not create the sample item: \(error.message)")
             }
-            self.viewers.send("sample", self.sample.json)
+            self.showSample()
         }
-        self.viewers.send("sample", self.sample.json)
-        return self.sample.json
+        self.showSample()
+        return self.sample.report
     }
 
     private func gatewayStatus() async -> GatewayVoice? {
-        let status = try? await self.http.send(.status(of: self.gatewayPort)).get().json
+        let status = await self.http.call(
+            GatewayAPI.status,
+            port: self.gatewayPort,
+            timeoutMilliseconds: 1_000
+        )
         return status.map { GatewayVoice(status: $0, heardAt: self.loop.now) }
     }
 
@@ -227,15 +236,17 @@ import Telemetry
     }
 
     /// Shows how an experiment stands; false while that of another run does.
-    public func take(experiment: JSONValue) -> Bool {
+    public func take(experiment: SupervisorAPI.ExperimentProgress) -> Bool {
         guard self.stage.take(experiment, now: self.loop.now) else { return false }
         self.put(experiment: experiment)
         return true
     }
 
-    private func put(experiment: JSONValue) {
-        self.film.experiment = experiment
-        self.viewers.send("experiment", experiment)
+    private func put(experiment: SupervisorAPI.ExperimentProgress) {
+        var json = JSONValue(encoding: experiment)
+        json["faultAt"] = JSONValue(encoding: experiment.faultAtNs.map(self.time))
+        self.film.experiment = json
+        self.viewers.send("experiment", json)
     }
 
     // MARK: Showing
@@ -248,7 +259,7 @@ import Telemetry
     /// Shows a stream what was until now, and then all that happens.
     func show(to stream: EventStream, interval: UInt64, film: [UInt8]) {
         guard stream.send("film", film),
-            stream.send("sample", self.sample.json.serialized())
+            stream.send("sample", JSONValue(encoding: self.sample.report).serialized())
         else { return }
         self.viewers.add(stream, interval: min(max(interval, Self.intervalMin), Self.intervalMax))
     }

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import Dashboard
 import EventLoop
 import JSON
@@ -46,7 +47,7 @@ import Telemetry
         guard counted != self.counted, !self.isReading, begun >= self.restsUntil else { return }
         self.isReading = true
         MainLoop.start {
-            let stories = await self.archive.latest(max: Self.toldMax).list("conflicts")
+            let stories = await self.archive.latest(max: Self.toldMax).conflicts
             let highest = self.archive.highestNumber
             self.note(stories, upTo: highest)
             // If the ledgers became unreadable meanwhile, the next look tries again.
@@ -57,46 +58,44 @@ import Telemetry
     }
 
     /// Queues events whose counts add up to the conflicts numbered since the last reading.
-    private func note(_ stories: [JSONValue], upTo highest: Int) {
+    private func note(_ stories: [SupervisorAPI.Conflict], upTo highest: Int) {
         guard highest > self.told, let newest = stories.first else { return }
-        let number = { (story: JSONValue) in Int(story["id"]?.string?.dropFirst() ?? "") ?? 0 }
+        let number = { (story: SupervisorAPI.Conflict) in Int(story.id.dropFirst()) ?? 0 }
         var new = stories.filter { number($0) > self.told }.sorted { number($0) < number($1) }
         // Conflicts from a ledger that was read late can all be older than the latest ones.
         if new.isEmpty { new = [newest] }
         for (place, story) in new.enumerated() {
             var event = self.event(story)
             if place == 0 { event.count += UInt64(max(0, highest - self.told - new.count)) }
-            self.pending.append((event, story["decidedAtNs"]?.uint64 ?? 0))
+            self.pending.append((event, story.decidedAtNs))
         }
         self.told = highest
     }
 
-    private func event(_ story: JSONValue) -> FilmEvent {
-        let winner = story["winner"]?["region"]?.string ?? "?"
-        let loser = story["loser"]?["region"]?.string ?? "?"
-        let table = story["table"]?.string ?? "?"
-        let key = KeyText.key(story["key"])
+    private func event(_ story: SupervisorAPI.Conflict) -> FilmEvent {
+        let (winner, loser) = (story.winner.region, story.loser.region)
+        let (table, key) = (story.table, KeyText.key(story.key))
         var event = FilmEvent(
             at: 0,
             .conflict,
             "conflict on \(table) \(key): the write in \(loser) lost to \(winner)"
         )
-        let difference = story.list("differences").first
+        let difference = story.differences.first
         event.conflict = [
-            "id": story["id"] ?? .null, "table": .string(table), "key": .string(key),
+            "id": .string(story.id), "table": .string(table), "key": .string(key),
             "winner": self.regions.firstIndex(of: winner).map { .integer($0) } ?? .null,
             "loser": self.regions.firstIndex(of: loser).map { .integer($0) } ?? .null,
-            "won": Self.text(story["winner"], difference?["won"]),
-            "lost": Self.text(story["loser"], difference?["lost"]),
-            "marginUs": .integer((story["marginNs"]?.uint64 ?? 0) / 1_000),
-            "relation": story["relation"] ?? .null,
+            "won": Self.text(story.winner, difference?.won),
+            "lost": Self.text(story.loser, difference?.lost),
+            "marginUs": .integer(story.marginNs / 1_000),
+            "relation": .string(story.relation),
         ]
         return event
     }
 
     /// What one side had written, in a word.
-    private static func text(_ side: JSONValue?, _ value: JSONValue?) -> JSONValue {
-        switch side?["kind"]?.string {
+    private static func text(_ side: NodeAPI.Conflict.Write, _ value: JSONValue?) -> JSONValue {
+        switch side.kind {
         case "put": value.map { $0 == .null ? "nothing" : .string(KeyText.value($0)) } ?? .null
         case "delete": "a deletion"
         default: "a large item"

@@ -1,10 +1,10 @@
-import JSON
+import ControlAPI
 
 /// The place for one running experiment on a cluster's page.
 ///
 /// A run tells every second how it stands. One that was killed tells nothing, not even that.
 struct ExperimentStage {
-    private var told = JSONValue.null
+    private var told = SupervisorAPI.ExperimentProgress()
     private var heardAt: UInt64 = 0
 
     /// Measuring a long record takes its time.
@@ -12,12 +12,12 @@ struct ExperimentStage {
     private static let finalStates: Set<String> = ["held", "broken", "undecided"]
 
     private var isLive: Bool {
-        self.told["state"]?.string.map { !Self.finalStates.contains($0) } ?? false
+        !self.told.state.isEmpty && !Self.finalStates.contains(self.told.state)
     }
 
     /// False while another run has the place.
-    mutating func take(_ experiment: JSONValue, now: UInt64) -> Bool {
-        let isOther = self.told["again"] != experiment["again"]
+    mutating func take(_ experiment: SupervisorAPI.ExperimentProgress, now: UInt64) -> Bool {
+        let isOther = self.told.again != experiment.again
         guard !self.isLive || !isOther || self.isForsaken(now: now) else { return false }
         (self.told, self.heardAt) = (experiment, now)
         return true
@@ -27,10 +27,10 @@ struct ExperimentStage {
     func isForsaken(now: UInt64) -> Bool { self.isLive && now > self.heardAt + Self.patience }
 
     /// What is known of a run that nobody hears any more.
-    var forsaken: JSONValue {
+    var forsaken: SupervisorAPI.ExperimentProgress {
         mutating get {
-            self.told["state"] = "undecided"
-            (self.told["isServed"], self.told["waiting"]) = (.null, .null)
+            self.told.state = "undecided"
+            (self.told.isServed, self.told.waiting) = (nil, nil)
             return self.told
         }
     }

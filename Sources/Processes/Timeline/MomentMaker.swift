@@ -1,5 +1,6 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import Dashboard
 import JSON
 import Telemetry
@@ -7,7 +8,7 @@ import Topology
 
 /// What the gateway said of itself, and when.
 struct GatewayVoice {
-    var status: JSONValue
+    var status: GatewayAPI.Status
     /// On the loop's clock.
     var heardAt: UInt64
 }
@@ -56,24 +57,28 @@ struct MomentMaker {
         now: UInt64
     ) -> Moment {
         var moment = Moment(at: time)
-        let traffic = gateway?.status["regions"]?.array ?? []
+        let traffic = gateway?.status.regions ?? []
         // Whoever is slow to answer holds up the moment, not what others said.
         let heardAt = gateway?.heardAt ?? now
         moment.regions = self.regions.indices.map { index in
-            let told = traffic.first { $0["region"]?.string == self.regions[index] }
+            let told = traffic.first { $0.region == self.regions[index] }
             var region = Moment.Region()
-            region.reads = self.reads[index].take(told?["reads"]?.uint64, at: heardAt)
-            region.writes = self.writes[index].take(told?["writes"]?.uint64, at: heardAt)
-            region.errors = self.errors[index].take(told?["errors"]?.uint64, at: heardAt)
-            region.waiting = told?["waiting"]?.uint64
+            region.reads = self.reads[index].take(told?.reads, at: heardAt)
+            region.writes = self.writes[index].take(told?.writes, at: heardAt)
+            region.errors = self.errors[index].take(told?.errors, at: heardAt)
+            region.waiting = told.map { UInt64(clamping: $0.waiting) }
             region.outage = standing.outages[index]
             return region
         }
         let voices = self.ids.map { census.presentVoice(of: $0) }
         moment.nodes = voices.indices.map { index in
             var state = standing.states[index]
-            state.report = voices[index]?.health
-            return Moment.Node(state: state.text, leads: voices[index]?.leading)
+            let report = voices[index]?.report
+            state.health = report.map { ($0.ready, $0.disk) }
+            return Moment.Node(
+                state: state.text,
+                leads: report.map { UInt64(clamping: $0.leading) }
+            )
         }
         moment.ways = self.wayFigures(census, voices, standing.links, now: now)
         moment.clocks = standing.clocks
@@ -110,14 +115,14 @@ struct MomentMaker {
                 if links[index] == .open { figures[index].link = .unused }
             }
             for node in self.homes.indices where self.homes[node] == to {
-                let told = voices[node]?.arrivals[self.regions[from]]
+                let told = voices[node]?.report.arrivals.first { $0.source == self.regions[from] }
                 // Who has heard nothing of a region yet has counted nothing.
                 let count = voices[node].map { _ in told?.count ?? 0 }
                 let heardAt = voices[node]?.heardAt ?? now
                 if let rate = self.arrivals[node][from].take(count, at: heardAt) {
                     figures[index].arrived = (figures[index].arrived ?? 0) + rate
                 }
-                if let longest = told?.longest {
+                if let longest = told?.longestUs {
                     figures[index].lag = max(figures[index].lag ?? 0, longest)
                 }
             }

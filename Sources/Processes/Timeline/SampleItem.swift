@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
 import JSON
@@ -42,13 +43,13 @@ import JSON
         self.values = regions.map { _ in nil }
     }
 
-    var json: JSONValue {
-        [
-            "table": .string(Self.table), "state": .string(self.state.rawValue),
-            "regions": .array(
-                self.values.map { ["value": $0 ?? .null, "isKnown": .bool($0 != nil)] }
-            ),
-        ]
+    var report: SupervisorAPI.Sample {
+        let regions = self.values.map { value in
+            SupervisorAPI.Sample.Region { ($0.value, $0.isKnown) = (value?.string, value != nil) }
+        }
+        return .init {
+            ($0.table, $0.state, $0.regions) = (Self.table, self.state.rawValue, regions)
+        }
     }
 
     // MARK: Making
@@ -125,14 +126,14 @@ import JSON
 
     /// Looks at what each region holds; whether that is news.
     func look(_ tables: [[String]]) async -> Bool {
-        let before = self.json
+        let before = (self.state, self.values)
         self.makeWay(for: tables)
         if self.state == .there || self.state == .making {
             for (index, region) in self.regions.enumerated() {
                 self.values[index] = await self.value(in: region)
             }
         }
-        return self.json != before
+        return (self.state, self.values) != before
     }
 
     /// What a region's nodes hold; null when nothing is there, nil when nobody can say.

@@ -1,7 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 public import CommandKit
-import ControlAPI
+public import ControlAPI
 public import ControlServer
 import DNSFailover
 import Dashboard
@@ -9,7 +9,7 @@ import EventLoop
 import FaultModel
 public import Faults
 import HTTP
-public import JSON
+import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -50,7 +50,7 @@ import Topology
             on: self.cluster.loop
         ) { [unowned self] in
             guard let policy = self.cluster.topology.routing?.policy else { return nil }
-            let status = await self.processes.routes.status(withinMilliseconds: 1_000)
+            let status = await self.processes.routes.routing(withinMilliseconds: 1_000)
             return RouteFigures(policy: policy, status: status)
         } standing: { [unowned self] film, cast in
             MomentMaker.Standing(
@@ -171,15 +171,14 @@ import Topology
 
     // MARK: The sample
 
-    public func writeSample(_ body: JSONValue) async -> ControlAnswer {
-        guard let region = body["region"]?.string, let value = body["value"]?.string else {
-            return .error(400, "the body must be {\"region\", \"value\"}")
-        }
+    public func writeSample(_ request: SupervisorAPI.SampleWrite) async throws(APIError)
+        -> SupervisorAPI.SampleWritten
+    {
         do throws(ClusterError) {
-            let took = try await self.camera.sample.write(value, in: region)
-            return ControlAnswer(200, ["status": 200, "tookUs": .integer(took / 1_000)])
+            let took = try await self.camera.sample.write(request.value, in: request.region)
+            return SupervisorAPI.SampleWritten { $0.tookUs = took / 1_000 }
         } catch {
-            return .error(503, error.message, hint: error.hint)
+            throw APIError(503, error.message, hint: error.hint)
         }
     }
 }

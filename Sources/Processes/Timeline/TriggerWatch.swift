@@ -1,13 +1,13 @@
 import CommandKit
+import ControlAPI
 public import Dashboard
-import JSON
 public import Telemetry
 
 /// Tells a film how triggers stand, and when a function begins to hold up its shard.
 public struct TriggerWatch {
     private struct Part: Hashable {
         var trigger: String
-        var partition: Int
+        var partition: UInt64
     }
 
     /// A function that has failed since then.
@@ -23,7 +23,7 @@ public struct TriggerWatch {
     private var holds: [String: Hold] = [:]
 
     /// A call that failed once is tried again at once, and mostly works.
-    private static let failuresMin: UInt64 = 2
+    private static let failuresMin = 2
     private static let errorMax = 200
 
     public init(_ film: Film) { self.regions = film.regions.map(\.name) }
@@ -38,24 +38,25 @@ public struct TriggerWatch {
         self.taken = [:]
         var figures: [Moment.Trigger] = []
         var events: [FilmEvent] = []
-        for (id, trigger) in known {
+        for trigger in known {
+            let (id, definition) = (trigger.definition.id, trigger.definition)
             guard let region = self.regions.firstIndex(of: trigger.region) else { continue }
             var figure = Moment.Trigger(
                 id,
                 region: region,
-                table: trigger.table,
-                function: Self.name(trigger.function)
+                table: definition.table,
+                function: Self.name(definition.function)
             )
-            let isOver = trigger.hasEnded && trigger.greatest("oldestAgeNs") == nil
-            figure.isEnabled = trigger.isEnabled && !isOver
-            if trigger.isWhole { figure.oldest = (trigger.greatest("oldestAgeNs") ?? 0) / 1_000 }
-            if trigger.greatest("failures") ?? 0 >= Self.failuresMin {
+            let isOver = definition.ended && trigger.oldestAge == nil
+            figure.isEnabled = definition.enabled && !isOver
+            if trigger.isWhole { figure.oldest = (trigger.oldestAge ?? 0) / 1_000 }
+            if trigger.failures ?? 0 >= Self.failuresMin {
                 figure.error = Self.text(trigger.lastError)
             }
             var rates: [UInt64?] = []
             for (partition, reader) in trigger.readers {
                 let part = Part(trigger: id, partition: partition)
-                let count = reader["taken"]?.uint64 ?? 0
+                let count = reader.taken
                 // A new leader may know of fewer, and of how many of late it cannot tell.
                 var rate = before[part].flatMap { $0.count <= count ? $0.rate : nil } ?? Rate()
                 rates.append(rate.take(count, at: heardAt))
@@ -67,7 +68,7 @@ public struct TriggerWatch {
             figures.append(figure)
             if let event = self.event(figure, trigger, now: now) { events.append(event) }
         }
-        self.holds = self.holds.filter { id, _ in known.contains { $0.id == id } }
+        self.holds = self.holds.filter { id, _ in known.contains { $0.definition.id == id } }
         return (figures, events)
     }
 
@@ -81,7 +82,7 @@ public struct TriggerWatch {
             self.holds[figure.id] = nil
             return nil
         }
-        let abandoned = trigger.sum("abandoned")
+        let abandoned = trigger.sum(\.abandoned) ?? 0
         guard let hold = self.holds[figure.id] else {
             guard let error = figure.error else { return nil }
             self.holds[figure.id] = Hold(since: now, abandoned: abandoned)

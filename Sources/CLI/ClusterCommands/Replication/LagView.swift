@@ -1,36 +1,39 @@
 import ClusterReports
 public import CommandKit
-import ControlAPI
-public import JSON
+public import ControlAPI
 
 /// `atoll lag` for people.
 public struct LagView {
-    let json: JSONValue
+    let report: SupervisorAPI.Lag
     let style: TextStyle
     /// Which of the windows; nil for the longest, which says most.
     var seconds: Int?
     var isOfIndexes = false
+    /// The regions whose indexes are unknown.
+    var silent: [String] = []
 
     var text: String {
-        let entries = self.json.list("lag")
-        let silent = self.json.texts("silent").map {
+        let entries = self.report.lag
+        let silent = self.silent.map {
             self.style.yellow("no node of \($0) responds") + ": its indexes are not listed\n"
         }.joined()
-        let strong = self.json.texts("strong")
+        let strong = self.report.strong ?? []
         let unlagged =
             strong.isEmpty
             ? ""
             : "strongly consistent (MRSC), no replication lag: \(NameList.text(strong, max: 8))\n"
                 + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
-            guard strong.isEmpty else { return unlagged + StrandedView.text(self.json, self.style) }
+            guard strong.isEmpty else {
+                return unlagged + StrandedView.text(self.report.stranded, self.style)
+            }
             guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
-            return Self.unlinked(self.json, self.style)
+            return Self.unlinked(self.report.stranded, self.style)
         }
-        let wanted = self.seconds ?? entries.compactMap { $0["window"]?.int }.max() ?? 0
+        let wanted = self.seconds ?? entries.map(\.window).max() ?? 0
         let nameHeading = self.isOfIndexes ? "table/index" : "table"
-        let hosts = HostView(self.json, self.style).text()
+        let hosts = HostView(self.report.hosts ?? [], self.style).text()
         var table = ReportTable(
             headings: [
                 nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
@@ -43,9 +46,10 @@ public struct LagView {
         )
         var note = ""
         for entry in entries {
-            let window = entry["window"]?.int ?? 0
+            let window = entry.window
             guard window == wanted || window == 0 else { continue }
-            let clocks = hosts.isEmpty ? [] : [HostView.cell(ClockOffset(in: entry))]
+            let offset = ClockOffset(entry.clockOffsetNs ?? nil, entry.clockErrorNs ?? nil)
+            let clocks = hosts.isEmpty ? [] : [HostView.cell(offset)]
             table.row(Self.row(entry, window: window) + clocks)
             if case .atLeast = Self.arrived(entry) {
                 note = self.style.dim(
@@ -58,38 +62,37 @@ public struct LagView {
             note += "\n" + hosts
         }
         return table.rendered(self.style) + note + silent + unlagged
-            + StrandedView.text(self.json, self.style)
+            + StrandedView.text(self.report.stranded, self.style)
     }
 
     /// Without global tables a region that died may still have what is nowhere else.
-    public static func unlinked(_ json: JSONValue, _ style: TextStyle) -> String {
+    public static func unlinked(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String
+    {
         "no table replicates between regions\n"
             + style.dim(
                 "add a replica from a region that has the table: "
                     + ReplicaHint.command(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
-            ) + StrandedView.text(json, style)
+            ) + StrandedView.text(stranded, style)
     }
 
-    private static func arrived(_ entry: JSONValue) -> Measured {
-        guard let count = entry["count"]?.uint64 else { return .unknown }
-        return entry["isWhole"]?.bool == false ? .atLeast(count) : .exact(count)
+    private static func arrived(_ entry: SupervisorAPI.LagEntry) -> Measured {
+        guard let count = entry.count else { return .unknown }
+        return entry.isWhole ? .exact(count) : .atLeast(count)
     }
 
-    private static func row(_ entry: JSONValue, window: Int) -> [TableCell] {
-        let changes = Measured("backlogChanges", of: entry)
-        let names = ["p50Us", "p90Us", "p99Us", "maxUs", "untilSentP50Us"]
-        let lags = names.map { name -> TableCell in
-            .number(entry[name]?.uint64.map(self.microseconds) ?? "–")
-        }
+    private static func row(_ entry: SupervisorAPI.LagEntry, window: Int) -> [TableCell] {
+        let changes = entry.extra.changes
+        let lags = [entry.p50Us, entry.p90Us, entry.p99Us, entry.maxUs, entry.untilSentP50Us]
+            .map { TableCell.number($0.map(self.microseconds) ?? "–") }
         return [
-            .plain(entry["table"]?.string ?? ""), .plain(entry["source"]?.string ?? ""),
-            .plain(entry["destination"]?.string ?? ""),
+            .plain(entry.table), .plain(entry.source),
+            .plain(entry.destination),
             .number(window == 0 ? "–" : "\(window) s"),
             .number(Self.arrived(entry).text()),
         ] + lags + [
             changes == .exact(0) ? .number("0") : .warningNumber(changes.text()),
-            .number(Measured("backlogBytes", of: entry).text(Figures.bytes)),
-            .number(Measured("watermarkAgeUs", of: entry).text(self.microseconds)),
+            .number(entry.extra.bytes.text(Figures.bytes)),
+            .number(entry.extra.age.text(self.microseconds)),
         ]
     }
 
@@ -100,26 +103,26 @@ public struct LagView {
 public enum StrandedView {
     private static let namedMax = 8
 
-    public static func text(_ json: JSONValue, _ style: TextStyle) -> String {
-        json.list("stranded").map { self.changes($0, style) + self.ownTables($0, style) }.joined()
+    public static func text(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String {
+        stranded.map { self.changes($0, style) + self.ownTables($0, style) }.joined()
     }
 
     /// Of global tables.
-    private static func changes(_ entry: JSONValue, _ style: TextStyle) -> String {
-        let region = entry["region"]?.string ?? "?"
+    private static func changes(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
+        let region = entry.region
         let heard =
-            entry["sourceHeardMs"]?.uint64.map {
+            entry.sourceHeardMs.map {
                 "last seen \(Figures.duration($0 * 1_000_000)) ago"
             } ?? "it has never responded"
-        let changes = Measured("backlogChanges", of: entry)
+        let changes = entry.extra.changes
         guard let least = changes.least else {
             return style.yellow("the number of unreplicated changes in \(region) is unknown")
                 + "; \(heard)\n"
         }
         guard least > 0 else {
-            guard entry["answers"]?.bool != true else { return "" }
+            guard !entry.answers else { return "" }
             let rest =
-                entry["hasGlobalTables"]?.bool == true
+                entry.hasGlobalTables
                 ? "; its writes to global tables until then have replicated" : ""
             return style.yellow("\(region) does not respond") + ", \(heard)\(rest)\n"
         }
@@ -128,11 +131,11 @@ public enum StrandedView {
     }
 
     /// The tables of a region that does not answer which no other region has.
-    private static func ownTables(_ entry: JSONValue, _ style: TextStyle) -> String {
-        let names = entry.texts("ownTables")
+    private static func ownTables(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
+        let names = entry.ownTables
         guard !names.isEmpty else { return "" }
-        let region = entry["region"]?.string ?? "?"
-        let count = entry["ownTableCount"]?.int ?? names.count
+        let region = entry.region
+        let count = entry.ownTableCount
         let shown = names.prefix(self.namedMax)
         let more = count > shown.count ? " and \(count - shown.count) more" : ""
         let what = Figures.count(count, "table") + (count == 1 ? " exists" : " exist")

@@ -1,27 +1,29 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// `atoll transactions` for people.
 public struct TransactionView {
-    let json: JSONValue
+    public typealias Report = SupervisorAPI.Transactions
+
+    let report: Report
     let style: TextStyle
 
-    public init(_ json: JSONValue, _ style: TextStyle) {
-        self.json = json
+    public init(_ report: Report, _ style: TextStyle) {
+        self.report = report
         self.style = style
     }
 
     public var text: String {
-        let tables = self.json.list("tables")
-        let ways = self.json.list("ways")
+        let tables = self.report.tables
+        let ways = self.report.ways
         var text =
             tables.isEmpty ? "no transactions recorded\n" : self.tables(tables) + self.explanation
-        if let since = self.json["countedSinceNs"]?.uint64 {
+        if let since = self.report.countedSinceNs {
             text += self.style.dim(
                 "counts reset when a node starts; latest start: \(TimeText.moment(since))\n"
             )
         }
-        for held in self.json.list("held") { text += self.line(held) }
+        for held in self.report.held { text += self.line(held) }
         if !ways.isEmpty {
             text += "\n" + self.ways(ways)
             text += self.style.dim(
@@ -32,10 +34,10 @@ public struct TransactionView {
                 """
             )
         }
-        if self.json["forgotten"]?.bool == true {
+        if self.report.forgotten {
             text += "each node tracks the latest 2,048 replicated transactions\n"
         }
-        let silent = self.json.texts("silent")
+        let silent = self.report.silent
         if !silent.isEmpty {
             text +=
                 self.style.yellow("not every node of \(silent.joined(separator: ", ")) responds")
@@ -45,13 +47,13 @@ public struct TransactionView {
     }
 
     /// Nobody else can write to these items, for as long as that partition does not answer.
-    private func line(_ held: JSONValue) -> String {
-        let items = held["items"]?.int ?? 0
-        let age = held["ageNs"]?.uint64.map { ", for \(Figures.duration($0))" } ?? ""
+    private func line(_ held: Report.Held) -> String {
+        let items = held.items
+        let age = held.ageNs.map { ", for \(Figures.duration($0))" } ?? ""
         let what = "\(items) \(items == 1 ? "item" : "items")"
-        let region = held["region"]?.string ?? ""
-        let place = "partition \(held["partition"]?.string ?? "") of \(region)"
-        let home = held["waitsFor"]?.string ?? ""
+        let region = held.region
+        let place = "partition \(held.partition) of \(region)"
+        let home = held.waitsFor
         return self.style.yellow("locked: \(what) in \(place)")
             + "\(age): partition \(home) has not reported the outcome of their transactions\n"
     }
@@ -67,25 +69,25 @@ public struct TransactionView {
         )
     }
 
-    private func tables(_ tables: [JSONValue]) -> String {
+    private func tables(_ tables: [NodeAPI.Transactions.Table]) -> String {
         var table = ReportTable(
             headings: ["table", "committed", "cancelled", "conflicts", "recovered"],
             conceding: [.drop("recovered"), .drop("cancelled"), .shorten("table", to: 12)]
         )
         for entry in tables {
-            let recovered = entry["recovered"]?.int ?? 0
+            let recovered = entry.recovered
             table.row([
-                .plain(entry["table"]?.string ?? ""),
-                .number(entry["committed"]?.numberText ?? "–"),
-                .number(entry["cancelled"]?.numberText ?? "–"),
-                .number(entry["conflicts"]?.numberText ?? "–"),
+                .plain(entry.table),
+                .number(entry.committed.description),
+                .number(entry.cancelled.description),
+                .number(entry.conflicts.description),
                 recovered > 0 ? .warningNumber("\(recovered)") : .number("0"),
             ])
         }
         return table.rendered(self.style)
     }
 
-    private func ways(_ ways: [JSONValue]) -> String {
+    private func ways(_ ways: [Report.Way]) -> String {
         var table = ReportTable(
             headings: [
                 "from", "to", "measured", "partial p50", "p99", "max", "partial reads",
@@ -94,17 +96,14 @@ public struct TransactionView {
             conceding: [.drop("p99"), .drop("measured"), .drop("still partial")]
         )
         for way in ways {
-            let times = ["p50Us", "p99Us", "maxUs"].map { name -> TableCell in
-                .number(way[name]?.uint64.map { Figures.duration($0 * 1_000) } ?? "–")
+            let times = [way.p50Us, way.p99Us, way.maxUs].map { time in
+                TableCell.number(time.map { Figures.duration($0 * 1_000) } ?? "–")
             }
-            let reads = way["reads"]?.int ?? 0
-            let hasMore = way["moreReads"]?.bool == true
-            let apart = way["apart"]?.int ?? 0
-            let untold = way["untold"]?.int ?? 0
+            let (reads, hasMore, apart, untold) = (way.reads, way.moreReads, way.apart, way.untold)
             table.row(
                 [
-                    .plain(way["source"]?.string ?? ""), .plain(way["destination"]?.string ?? ""),
-                    .number(way["count"]?.numberText ?? "–"),
+                    .plain(way.source), .plain(way.destination),
+                    .number(way.count.description),
                 ] + times + [
                     reads > 0 || hasMore
                         ? .warningNumber((hasMore ? "≥ " : "") + "\(reads)") : .number("0"),

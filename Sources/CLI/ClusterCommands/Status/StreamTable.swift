@@ -1,19 +1,19 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// `atoll streams` for people.
 public struct StreamTable {
-    let json: JSONValue
+    let report: SupervisorAPI.Streams
     let style: TextStyle
 
-    public init(_ json: JSONValue, _ style: TextStyle) {
-        self.json = json
+    public init(_ report: SupervisorAPI.Streams, _ style: TextStyle) {
+        self.report = report
         self.style = style
     }
 
     public var text: String {
-        let streams = self.json.list("streams")
-        let silent = self.json.texts("silent").map {
+        let streams = self.report.streams
+        let silent = self.report.silent.map {
             self.style.yellow("no node in \($0) responds") + ": its streams are not shown\n"
         }.joined()
         guard !streams.isEmpty else { return "no streams found\n" + silent }
@@ -30,35 +30,35 @@ public struct StreamTable {
         return table.rendered(self.style) + silent
     }
 
-    private static func row(_ stream: JSONValue) -> [TableCell] {
+    private static func row(_ stream: SupervisorAPI.Stream) -> [TableCell] {
         // What a partition without a leader has nobody knows.
-        let isWhole = stream["status"]?.string != nil
+        let isWhole = stream.status != nil
         let least = isWhole ? "" : "≥ "
-        let status = stream["status"]?.string ?? "?"
-        let isDeleted = stream["deleted"]?.bool == true
+        let status = stream.status ?? "?"
+        let isDeleted = stream.deleted
         return [
-            .plain(stream["table"]?.string ?? ""), .plain(stream["region"]?.string ?? ""),
-            .plain(stream["stream"]?.string ?? ""), .plain(stream["view"]?.string ?? ""),
+            .plain(stream.table), .plain(stream.region),
+            .plain(stream.stream), .plain(stream.view),
             isWhole ? .plain(status + (isDeleted ? ", table deleted" : "")) : .warning(status),
-            .number(least + (stream["openShards"]?.numberText ?? "?")),
-            .plain(stream["keptSinceNs"]?.uint64.map { TimeText.moment($0) } ?? "–"),
-            .number(least + Figures.bytes(stream["bytes"]?.uint64 ?? 0)),
+            .number(least + stream.openShards.description),
+            .plain(stream.keptSinceNs.map { TimeText.moment($0) } ?? "–"),
+            .number(least + Figures.bytes(stream.bytes)),
             // What has ended leaves the rest of the room to others.
             .number(
                 status == "DISABLED"
-                    ? "–" : least + Figures.bytes(stream["bytesMax"]?.uint64 ?? 0)
+                    ? "–" : least + Figures.bytes(stream.bytesMax)
             ),
-            stream["limit"]?.string == "size"
-                ? .warning("size") : .plain(stream["limit"]?.string ?? "?"),
+            stream.limit == "size"
+                ? .warning("size") : .plain(stream.limit ?? "?"),
         ]
     }
 
     /// One line for `atoll status` about streams that lose changes before their time.
-    static func shortened(_ streams: [JSONValue], _ style: TextStyle) -> String {
+    static func shortened(_ streams: [SupervisorAPI.Stream], _ style: TextStyle) -> String {
         guard !streams.isEmpty else { return "" }
         let names = streams.map { stream in
-            let since = stream["keptSinceNs"]?.uint64.map { " since \(TimeText.moment($0))" } ?? ""
-            return "\(stream["table"]?.string ?? "?") in \(stream["region"]?.string ?? "?")\(since)"
+            let since = stream.keptSinceNs.map { " since \(TimeText.moment($0))" } ?? ""
+            return "\(stream.table) in \(stream.region)\(since)"
         }
         return style.yellow("stream-limit is trimming records before stream-retention expires")
             + ": records remain for \(NameList.text(names, max: 4))\n"

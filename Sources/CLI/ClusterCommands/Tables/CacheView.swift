@@ -1,17 +1,19 @@
 import ClusterReports
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// `atoll dax` for people: of each cluster its nodes, its tables, its ages, and what is stale.
 public struct CacheView {
-    private let reports: [CacheReport]
+    private typealias Cluster = SupervisorAPI.DaxUse.Cluster
+
+    private let reports: [Cluster]
     private let style: TextStyle
     private let choice: String
 
     private static let staleShownMax = 10
 
-    public init(_ json: JSONValue, _ style: TextStyle, choice: String = "") {
-        self.reports = json.list("clusters").map { CacheReport($0) }
+    public init(_ use: SupervisorAPI.DaxUse, _ style: TextStyle, choice: String = "") {
+        self.reports = use.clusters
         self.style = style
         self.choice = choice
     }
@@ -31,18 +33,17 @@ public struct CacheView {
             .joined(separator: "\n")
     }
 
-    private func head(_ report: CacheReport) -> String {
-        let json = report.json
-        let (item, page) = (json.count("itemLifetimeNs"), json.count("pageLifetimeNs"))
+    private func head(_ report: Cluster) -> String {
+        let (item, page) = (report.itemLifetimeNs, report.pageLifetimeNs)
         let items = item == 0 ? "until they are evicted" : "for " + Self.span(item)
         let pages = page == 0 ? "not at all" : "for " + Self.span(page)
         return "\(self.style.bold("\(report.name) in \(report.region)")): "
-            + "\(json["url"]?.string ?? "?"), SDK endpoint "
-            + "\(json["endpoint"]?.string ?? "?")\n  items are cached \(items), queries "
-            + "\(pages); \(Figures.bytes(json.count("bytesMax"))) per node\n\n"
+            + "\(report.url), SDK endpoint "
+            + "\(report.endpoint)\n  items are cached \(items), queries "
+            + "\(pages); \(Figures.bytes(report.bytesMax)) per node\n\n"
     }
 
-    private func nodes(_ report: CacheReport) -> String {
+    private func nodes(_ report: Cluster) -> String {
         var table = ReportTable(
             indent: 2,
             headings: [
@@ -54,26 +55,26 @@ public struct CacheView {
         for node in report.nodes {
             let head: [TableCell] = [.plain(node.name), .number("\(node.port)")]
             guard let status = node.status else {
-                table.row(head + [.bad(node.state)] + Array(repeating: .number("?"), count: 8))
+                table.row(head + [.bad(node.role)] + Array(repeating: .number("?"), count: 8))
                 continue
             }
             let figures = [
-                Self.span(status.count("uptimeNs")), "\(node.sum("itemHits", "pageHits"))",
-                "\(node.sum("itemMisses", "pageMisses"))", "\(node.items ?? 0)",
-                "\(status.count("pages"))", Figures.bytes(status.count("bytes")),
-                "\(status.count("evicted"))", "\(status.count("expired"))",
+                Self.span(status.uptimeNs), "\(node.counts.hits)",
+                "\(node.counts.misses)", "\(node.items ?? 0)",
+                "\(status.pages)", Figures.bytes(UInt64(clamping: status.bytes)),
+                "\(status.evicted)", "\(status.expired)",
             ]
-            let role: TableCell = node.state == "primary" ? .good(node.state) : .plain(node.state)
+            let role: TableCell = node.role == "primary" ? .good(node.role) : .plain(node.role)
             table.row(head + [role] + figures.map { .number($0) })
         }
         return table.rendered(self.style)
     }
 
-    private func tables(_ report: CacheReport) -> String {
-        guard let totals = report.json["totals"], totals != .null else { return "" }
+    private func tables(_ report: Cluster) -> String {
+        guard let totals = report.extra.totals else { return "" }
         let mute = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
         let gap = mute.isEmpty ? "" : self.style.yellow("  counters are missing for \(mute)") + "\n"
-        guard !totals.list("tables").isEmpty else { return "  no requests counted\n" + gap }
+        guard !totals.tables.isEmpty else { return "  no requests counted\n" + gap }
         var table = ReportTable(
             indent: 2,
             headings: [
@@ -82,22 +83,24 @@ public struct CacheView {
             ],
             conceding: [.drop("bypassed"), .drop("writes"), .shorten("table", to: 12)]
         )
-        for row in totals.list("tables") {
-            let counts = CacheReport.counters.dropLast().map { "\(row.count($0))" }
-            let rate = Figures.hitRate(row.count("hits"), row.count("misses")) ?? "–"
-            let figures = [rate] + counts + [row["savedReadUnits"]?.numberText ?? "?"]
-            table.row([.plain(row["name"]?.string ?? "")] + figures.map { .number($0) })
+        for row in totals.tables {
+            let counts = [
+                row.itemHits, row.itemMisses, row.pageHits, row.pageMisses, row.passed, row.writes,
+            ].map(\.description)
+            let rate = Figures.hitRate(row.hits, row.misses) ?? "–"
+            let figures = [rate] + counts + [CapacityView.text(row.savedReadUnits)]
+            table.row([.plain(row.name ?? "")] + figures.map { .number($0) })
         }
         return table.rendered(self.style) + gap
     }
 
-    private func ages(_ report: CacheReport) -> String {
-        guard let ages = report.json["totals"]?["ages"] else { return "" }
-        let rows = [("in cache", "held"), ("when served", "served")].map { title, name in
-            (title: title, counts: ages.list(name).map { $0.uint64 ?? 0 })
-        }
+    private func ages(_ report: Cluster) -> String {
+        guard let ages = report.extra.totals?.ages else { return "" }
+        let rows = [
+            (title: "in cache", counts: ages.held), (title: "when served", counts: ages.served),
+        ]
         guard rows.contains(where: { $0.counts.contains { $0 > 0 } }) else { return "" }
-        let bounds = ages.list("boundsNs").map { Self.span($0.uint64 ?? 0) }
+        let bounds = ages.boundsNs.map(Self.span)
         var table = ReportTable(indent: 2, headings: ["age up to"] + bounds + ["more"])
         for (title, counts) in rows {
             table.row([.plain(title)] + counts.map { .number($0 == 0 ? "–" : "\($0)") })
@@ -105,14 +108,14 @@ public struct CacheView {
         return table.rendered(self.style)
     }
 
-    private func stale(_ report: CacheReport) -> String {
-        guard let sample = report.json["stale"], let count = sample["count"]?.int else {
+    private func stale(_ report: Cluster) -> String {
+        guard let sample = report.stale, let count = sample.count else {
             let who =
-                report.json["stale"]?["sampled"] == nil ? "DAX" : "database"
+                report.stale == nil ? "DAX" : "database"
             return self.style.yellow("  stale: unknown, because no \(who) node reported its items")
                 + "\n"
         }
-        let (sampled, compared) = (sample["sampled"]?.int ?? 0, sample["compared"]?.int ?? 0)
+        let (sampled, compared) = (sample.sampled, sample.compared)
         guard sampled > 0 else { return "  stale: none, the item cache is empty\n" }
         var text = "  stale: \(count) of the \(sampled) most recently used items"
         if compared < sampled { text += "; \(sampled - compared) could not be compared" }
@@ -122,11 +125,11 @@ public struct CacheView {
             headings: ["table", "key", "cached value", "table value", "written in", "expires in"],
             conceding: [.shorten("key", to: 12), .drop("written in")]
         )
-        for entry in sample.list("entries").prefix(Self.staleShownMax) {
-            let texts = ["table", "key", "cached", "stored", "writtenIn"].map {
-                TableCell.plain(entry[$0]?.string ?? "–")
-            }
-            table.row(texts + [.warningNumber(entry["leftNs"]?.uint64.map(Self.span) ?? "never")])
+        for entry in sample.entries.prefix(Self.staleShownMax) {
+            let texts = [
+                entry.table, entry.key, entry.cached, entry.stored, entry.writtenIn ?? "–",
+            ].map(TableCell.plain)
+            table.row(texts + [.warningNumber(entry.leftNs.map(Self.span) ?? "never")])
         }
         let more = count > Self.staleShownMax ? "--json lists all. " : ""
         let flush = "atoll dax flush --region \(report.region)\(self.choice)"
@@ -144,9 +147,9 @@ public struct CacheView {
     }
 
     /// What `atoll dax flush` has done.
-    static func flushed(_ json: JSONValue, _ style: TextStyle) -> String {
-        let what = json["table"]?.string.map { "table \($0)" } ?? "all tables"
-        let (done, open) = (json.texts("flushed"), json.texts("unconfirmed"))
+    static func flushed(_ report: SupervisorAPI.DaxFlush, _ style: TextStyle) -> String {
+        let what = report.table.map { "table \($0)" } ?? "all tables"
+        let (done, open) = (report.flushed, report.unconfirmed)
         guard done.count + open.count > 0 else {
             return "no DAX node is running; nodes restart with an empty cache\n"
         }

@@ -1,10 +1,14 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import JSON
+import Throttling
 
 /// `atoll capacity` for people.
 struct CapacityView {
-    let json: JSONValue
+    typealias Capacity = SupervisorAPI.Capacity
+
+    let report: Capacity
     let style: TextStyle
     /// One table was asked for: it is shown in full even if nothing was refused.
     let isOfOneTable: Bool
@@ -13,7 +17,7 @@ struct CapacityView {
     private static let partitionsMax = 10
 
     var text: String {
-        let all = self.json.list("tables")
+        let all = self.report.tables
         let shown = all.count <= 10 || self.isOfOneTable ? all : all.filter(Self.isUsed)
         let details = shown.filter { self.isOfOneTable ? Self.isUsed($0) : Self.refused($0) > 0 }
         var notes = self.doubts.map(self.style.yellow)
@@ -30,7 +34,7 @@ struct CapacityView {
     }
 
     private var head: String {
-        let capacity = self.json["capacity"]?.string ?? "?"
+        let capacity = self.report.capacity
         let meaning =
             switch capacity {
             case "off":
@@ -39,7 +43,7 @@ struct CapacityView {
             case "real": "DynamoDB's limits apply"
             default: "DynamoDB's limits are scaled by this factor; consumed units are not"
             }
-        let (since, now) = (self.json.count("sinceNs"), self.json.count("nowNs"))
+        let (since, now) = (self.report.sinceNs, self.report.nowNs)
         return self.style.bold("capacity \(capacity)") + ": \(meaning)\n"
             + self.style.dim(
                 "in the \(Figures.duration(now - min(now, since))) since "
@@ -48,34 +52,37 @@ struct CapacityView {
     }
 
     private var doubts: [String] {
+        let report = self.report
         let told = [
-            ("silentRegions", "no node responds in %: usage there is unknown"),
-            ("silentNodes", "not counted (unreachable, or running an older version): %"),
-            ("endedNodes", "up to a second of usage may be missing from nodes that exited: %"),
+            (report.silentRegions, "no node responds in ", ": usage there is unknown"),
+            (report.silentNodes, "not counted (unreachable, or running an older version): ", ""),
+            (
+                report.endedNodes,
+                "up to a second of usage may be missing from nodes that exited: ", ""
+            ),
         ]
-        return told.filter { !self.json.texts($0.0).isEmpty }.map { name, text in
-            text.split(separator: "%", omittingEmptySubsequences: false)
-                .joined(separator: NameList.text(self.json.texts(name), max: 6))
-        }
+        return told.filter { !$0.0.isEmpty }.map { $1 + NameList.text($0, max: 6) + $2 }
     }
 
-    private func overview(_ tables: [JSONValue]) -> String {
+    private func overview(_ tables: [Capacity.Table]) -> String {
         guard !tables.isEmpty else { return "" }
         var grid = ReportTable(
             headings: ["table", "region", "mode", "", "units", "peak/s", "limit/s", "throttled"],
             conceding: [.drop("mode"), .shorten("table", to: 16)]
         )
         for table in tables {
-            let region = table["region"]?.string ?? "?"
-            let mode = table["billingMode"]?.string.map {
+            let region = table.region
+            let mode = table.billingMode.map {
                 $0 == "PROVISIONED" ? "provisioned" : "on demand"
             }
-            let names = [PartitionView.name(table), region, mode ?? "deleted"]
-            let isKnown = !self.json.texts("silentRegions").contains(region)
-            for use in ["reads", "writes"] {
+            let names = [
+                PartitionView.name(table.table, index: table.index), region, mode ?? "deleted",
+            ]
+            let isKnown = !self.report.silentRegions.contains(region)
+            for (use, figures) in table.uses {
                 grid.row(
                     names.map { .plain(use == "reads" ? $0 : "") } + [.plain(use)]
-                        + Self.figures(table[use] ?? .null, isKnown: isKnown)
+                        + Self.figures(figures, isKnown: isKnown)
                 )
             }
         }
@@ -83,65 +90,60 @@ struct CapacityView {
     }
 
     /// Of a region that is silent only what it had told is known.
-    private static func figures(_ use: JSONValue, isKnown: Bool) -> [TableCell] {
-        let text = { (name: String) in (isKnown ? "" : "≥ ") + (use[name]?.numberText ?? "?") }
-        let limit = use["limitPerSecond"]?.numberText
-        let isAbove = Self.number(use["peakPerSecond"]) > limit.flatMap { Double($0) } ?? .infinity
+    private static func figures(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
+        let least = isKnown ? "" : "≥ "
+        let (peak, refused) = (least + Self.text(use.peakPerSecond), least + "\(use.refused)")
+        let limit = use.limitPerSecond.map { (use.limitMayHaveGrown ? "≥ " : "") + Self.text($0) }
         return [
-            .number(text("units")),
-            isAbove ? .warningNumber(text("peakPerSecond")) : .number(text("peakPerSecond")),
-            .number(limit.map { (use["limitMayHaveGrown"] == true ? "≥ " : "") + $0 } ?? "–"),
-            use.count("refused") > 0 ? .warningNumber(text("refused")) : .number(text("refused")),
+            .number(least + Self.text(use.units)),
+            use.peakPerSecond > use.limitPerSecond ?? .infinity
+                ? .warningNumber(peak) : .number(peak),
+            .number(limit ?? "–"), use.refused > 0 ? .warningNumber(refused) : .number(refused),
         ]
     }
 
-    private func details(_ table: JSONValue) -> String {
-        var lines = ["reads", "writes"].flatMap { use in
-            (table[use]?["refusedFor"]?.members ?? []).map { cause in
-                self.style.yellow("\(cause.value.numberText ?? "?") \(use) throttled")
-                    + ": \(cause.name)"
+    private func details(_ table: Capacity.Table) -> String {
+        var lines = table.uses.flatMap { name, use in
+            ThrottleCause.allCases.compactMap { cause in
+                use.refusedFor[cause.name].map {
+                    self.style.yellow("\($0) \(name) throttled") + ": \(cause.name)"
+                }
             }
         }
-        if let units = table["writes"]?["replicatedUnits"]?.numberText, units != "0" {
-            lines.append("\(units) write units were consumed by replicated writes")
-            if table["writes"]?["refusedFor"]?.members?.isEmpty == false {
+        if let units = table.writes.replicatedUnits, units > 0 {
+            lines.append("\(Self.text(units)) write units were consumed by replicated writes")
+            if !table.writes.refusedFor.isEmpty {
                 lines.append(
                     "replicated writes count as throttled on each retry; none is lost: atoll lag"
                 )
             }
         }
         let grids = [
-            self.partitions(table), self.keys("key", table, "hottestKeys", "refusedKeys"),
-            self.keys("item", table, "hottestItems", "refusedItems"),
+            self.partitions(table), self.keys("key", table, table.hottestKeys, table.refusedKeys),
+            self.keys("item", table, table.hottestItems, table.refusedItems),
         ]
-        return self.style.bold(PartitionView.name(table))
-            + " in \(table["region"]?.string ?? "?")\n"
-            + lines.map { "  \($0)\n" }.joined() + grids.joined()
-            + table.texts("remedies").map { "  \(self.style.bold("fix")): \($0)\n" }.joined()
+        return self.style.bold(PartitionView.name(table.table, index: table.index))
+            + " in \(table.region)\n" + lines.map { "  \($0)\n" }.joined() + grids.joined()
+            + table.remedies.map { "  \(self.style.bold("fix")): \($0)\n" }.joined()
     }
 
-    private func partitions(_ table: JSONValue) -> String {
-        let refused = { (part: JSONValue) in
-            part.count("readsRefused") + part.count("writesRefused")
+    private func partitions(_ table: Capacity.Table) -> String {
+        func load(_ part: Capacity.Partition) -> (refused: UInt64, units: Double) {
+            (part.readsRefused + part.writesRefused, part.readUnits + 3 * part.writeUnits)
         }
-        let load = { (part: JSONValue) in
-            (refused(part), Self.number(part["readUnits"]) + 3 * Self.number(part["writeUnits"]))
-        }
-        let all = table.list("partitions").sorted { load($0) > load($1) }
+        let all = table.partitions.sorted { load($0) > load($1) }
         guard !all.isEmpty else { return "" }
         var grid = ReportTable(
             indent: 2,
             headings: ["partition", "read units", "write units", "throttled"]
         )
         for part in all.prefix(Self.partitionsMax) {
-            let figures = ["partition", "readUnits", "writeUnits"].map {
-                part[$0]?.numberText ?? "?"
-            }
-            grid.row((figures + ["\(refused(part))"]).map(TableCell.number))
+            grid.row([
+                .number("\(part.partition)"), .number(Self.text(part.readUnits)),
+                .number(Self.text(part.writeUnits)), .number("\(load(part).refused)"),
+            ])
         }
-        let limits = ["reads", "writes"].map {
-            table[$0]?["partitionLimitPerSecond"]?.numberText ?? "?"
-        }
+        let limits = table.uses.map { Self.text($1.partitionLimitPerSecond) }
         let more =
             all.count > Self.partitionsMax ? "\(all.count - Self.partitionsMax) more: --json; " : ""
         return grid.rendered(self.style)
@@ -151,20 +153,19 @@ struct CapacityView {
             ) + "\n"
     }
 
-    /// Only keys that have a hundredth of it all, and of which more is known than is not.
-    private func keys(_ heading: String, _ table: JSONValue, _ used: String, _ refused: String)
-        -> String
-    {
-        let (used, refused) = (table.list(used), table.list(refused))
-        let units = ["reads", "writes"].map { Self.number(table[$0]?["units"]) }
-        var names: [JSONValue?] = []
-        for (keys, whole) in [
-            (refused, Double(Self.refused(table))), (used, units[0] + 3 * units[1]),
-        ] {
-            let telling = keys.filter {
-                Self.number($0["weight"]) >= max(Self.number($0["error"]), whole / 100)
+    /// Shows only keys that have at least 1% of the total, and a weight above their error.
+    private func keys(
+        _ heading: String,
+        _ table: Capacity.Table,
+        _ used: [Capacity.Key],
+        _ refused: [Capacity.Key]
+    ) -> String {
+        let units = table.reads.units + 3 * table.writes.units
+        var names: [String] = []
+        for (keys, whole) in [(refused, Double(Self.refused(table))), (used, units)] {
+            for key in keys where key.weight >= max(key.error, whole / 100) {
+                if !names.contains(key.key) { names.append(key.key) }
             }
-            for key in telling where !names.contains(key["key"]) { names.append(key["key"]) }
         }
         guard !names.isEmpty else { return "" }
         var grid = ReportTable(
@@ -172,33 +173,38 @@ struct CapacityView {
             headings: [heading, "partition", "read units", "write units", "throttled"],
             conceding: [.shorten(heading, to: 16)]
         )
-        let figure = { (key: JSONValue?, name: String) -> TableCell in
-            guard let key, let text = key[name]?.numberText else { return .number("–") }
-            return .number((key["error"] == 0 ? "" : "≥ ") + text)
+        func figure(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
+            .number(key.map { ($0.error == 0 ? "" : "≥ ") + Self.text(value($0)) } ?? "–")
         }
         for name in names.prefix(Self.keysMax) {
-            let (use, refusals) = (
-                used.first { $0["key"] == name }, refused.first { $0["key"] == name }
-            )
+            let (use, refusals) = (used.first { $0.key == name }, refused.first { $0.key == name })
             grid.row([
-                .plain(KeyText.line(name?.string ?? "", max: 60)),
-                .number((use ?? refusals)?["partition"]?.numberText ?? "–"),
-                figure(use, "reads"), figure(use, "writes"),
-                Self.refused(table) == 0 ? .number("0") : figure(refusals, "weight"),
+                .plain(KeyText.line(name, max: 60)),
+                .number((use ?? refusals)?.partition?.description ?? "–"),
+                figure(use, \.reads), figure(use, \.writes),
+                Self.refused(table) == 0 ? .number("0") : figure(refusals, \.weight),
             ])
         }
         return grid.rendered(self.style)
     }
 
-    private static func number(_ json: JSONValue?) -> Double {
-        json?.numberText.flatMap { Double($0) } ?? 0
+    /// Formats capacity units without an exponent or trailing zeros.
+    static func text(_ units: Double) -> String {
+        let millionths = UInt64(exactly: (units * 1e6).rounded())
+        return millionths.flatMap { JSONValue.decimal($0, places: 6).numberText } ?? "\(units)"
     }
 
-    private static func refused(_ table: JSONValue) -> UInt64 {
-        ["reads", "writes"].reduce(0) { $0 + (table[$1]?.count("refused") ?? 0) }
+    private static func refused(_ table: Capacity.Table) -> UInt64 {
+        table.reads.refused + table.writes.refused
     }
 
-    private static func isUsed(_ table: JSONValue) -> Bool {
-        Self.refused(table) > 0 || ["reads", "writes"].contains { table[$0]?["units"] != 0 }
+    private static func isUsed(_ table: Capacity.Table) -> Bool {
+        Self.refused(table) > 0 || table.reads.units > 0 || table.writes.units > 0
+    }
+}
+
+extension SupervisorAPI.Capacity.Table {
+    fileprivate var uses: [(String, SupervisorAPI.Capacity.Use)] {
+        [("reads", self.reads), ("writes", self.writes)]
     }
 }

@@ -1,8 +1,8 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
-import HTTP
 import JSON
 import Primitives
 
@@ -17,42 +17,41 @@ struct ReshapeCommand {
 
     func run() throws(ClusterError) -> Int32 {
         let begun = try self.begin()
-        let region = begun["region"]?.string ?? ""
-        let heirs = begun["succession"]?.list("heirs") ?? []
-        let table = try MainLoop.run { loop throws(ClusterError) in
-            try await self.follow(.array(heirs), in: region, loop)
+        let (region, heirs) = (begun.region, begun.succession.heirs)
+        let (table, done) = try MainLoop.run { loop throws(ClusterError) in
+            try await self.follow(heirs, in: region, loop)
         }
-        let done = table.list("history").first { $0.list("heirs") == heirs } ?? .null
-        let partitions = table.list("partitions")
-        let made = partitions.filter { heirs.contains($0["id"] ?? .null) }
+        let partitions = table.partitions
+        let made = partitions.filter { heirs.contains($0.id) }
         if self.command.has("--json") {
             self.console.print([
-                "region": .string(region), "succession": done, "heirs": .array(made),
-                "partitions": .integer(partitions.count),
+                "region": .string(region), "succession": JSONValue(encoding: done),
+                "heirs": JSONValue(encoding: made), "partitions": .integer(partitions.count),
             ])
             return ExitCode.done
         }
-        let (began, ended) = (done["beganAtNs"]?.uint64 ?? 0, done["endedAtNs"]?.uint64 ?? 0)
+        let (began, ended) = (done.beganAtNs, done.endedAtNs ?? 0)
         var text =
             "\(PartitionView.story(done)), in \(Figures.duration(ended - min(began, ended))) "
             + self.console.style.green("✓") + "\n"
         for heir in made {
-            let items = heir["items"]?.int.map { Figures.count($0, "item") } ?? "no leader yet"
-            text += "  partition \(heir["place"]?.numberText ?? "?"): \(items)\n"
+            let items =
+                heir.items.map { Figures.count(Int(clamping: $0), "item") } ?? "no leader yet"
+            text += "  partition \(heir.place): \(items)\n"
         }
         self.show("")
         self.console.print(
-            text + "\(PartitionView.name(table)) has "
+            text + "\(PartitionView.name(table.table, index: table.index)) has "
                 + "\(Figures.count(partitions.count, "partition")) in \(region)\n"
         )
         return ExitCode.done
     }
 
-    private func begin() throws(ClusterError) -> JSONValue {
-        var wish: JSONValue = ["table": .string(self.command.positionals[0])]
-        for name in ["region", "index", "key", "at"] {
-            if let value = self.command.value("--" + name) { wish[name] = .string(value) }
-        }
+    private func begin() throws(ClusterError) -> SupervisorAPI.Reshape {
+        let command = self.command
+        var wish = SupervisorAPI.ReshapeRequest { $0.table = command.positionals[0] }
+        (wish.region, wish.index) = (command.value("--region"), command.value("--index"))
+        (wish.key, wish.at) = (command.value("--key"), command.value("--at"))
         if let text = self.command.value("--partition") {
             guard let place = Int(text) else {
                 throw ClusterError(
@@ -60,45 +59,47 @@ struct ReshapeCommand {
                     hint: "Use a number from atoll partitions; the first is 1."
                 )
             }
-            wish["partition"] = .integer(place)
+            wish.partition = place
         }
+        let isMerge = command.spec.verb == "merge"
+        let route = isMerge ? SupervisorAPI.mergePartitions : SupervisorAPI.splitPartition
         while true {
-            let page = "/v1/partitions/" + self.command.spec.verb
-            let answer = try self.client.send("POST", page, wish)
-            if answer.status == 200 { return answer.json }
-            guard answer.status == 202 else {
-                if self.command.has("--json") { self.console.print(answer.json) }
-                throw ControlClient.error(answer.json, answer.status)
+            switch try self.client.attempt(route, wish) {
+            case .success(let reply): return reply.value
+            case .failure(let error) where error.status == 202:
+                wish.id = try? error.details.decoded(as: SupervisorAPI.Reshape.Pending.self).id
+                self.show("finding the split point")
+            case .failure(let error):
+                if command.has("--json") { self.console.print(error.details) }
+                throw ClusterError(error.message, hint: error.hint ?? "")
             }
-            wish["id"] = answer.json["id"]
-            self.show("finding the split point")
         }
     }
 
-    /// - Returns: the table or index, once these heirs serve.
-    @MainLoop private func follow(_ heirs: JSONValue, in region: String, _ loop: EventLoop)
-        async throws(ClusterError) -> JSONValue
+    /// Returns the table or index and the finished operation, once these heirs serve.
+    @MainLoop private func follow(_ heirs: [UInt64], in region: String, _ loop: EventLoop)
+        async throws(ClusterError) -> (SupervisorAPI.Partitions.Table, NodeAPI.Succession)
     {
         let name = self.command.positionals[0]
-        let page = "/v1/partitions?table=\(PercentCoding.encoded(name))&region=\(region)"
+        let filter = SupervisorAPI.TableFilter { ($0.table, $0.region) = (name, region) }
         let hint = "See atoll status, and atoll partitions \(name)\(self.command.choice)"
-        var (movedAt, shown) = (loop.now, JSONValue.null)
+        var (movedAt, copied) = (loop.now, UInt64?.none)
         while loop.now - movedAt < Self.patience {
-            let tables = try self.client.ask("GET", page).list("tables")
+            let tables = try self.client.call(SupervisorAPI.partitions, filter).value.tables
             for table in tables {
-                guard let ended = table.list("history").first(where: { $0["heirs"] == heirs })
+                guard let ended = table.history.first(where: { $0.heirs == heirs })
                 else { continue }
-                if ended["phase"] == "done" { return table }
+                if ended.phase == "done" { return (table, ended) }
                 self.show("")
                 throw ClusterError(
                     "the operation was aborted; the partitions are unchanged",
                     hint: hint
                 )
             }
-            let underWay = tables.flatMap { $0.list("underWay") }.first { $0["heirs"] == heirs }
-            if let underWay, underWay["bytesCopied"] != shown["bytesCopied"] { movedAt = loop.now }
+            let underWay = tables.flatMap { $0.underWay }.first { $0.heirs == heirs }
             if let underWay {
-                shown = underWay
+                if underWay.bytesCopied != copied { movedAt = loop.now }
+                copied = underWay.bytesCopied
                 self.show(PartitionView.progress(underWay))
             }
             await loop.sleep(milliseconds: 100)

@@ -1,5 +1,6 @@
 import ClusterFiles
 import CommandKit
+import ControlAPI
 import EventLoop
 import Glibc
 import HTTP
@@ -50,7 +51,7 @@ struct TriggerCommand {
         let json = try Self.result(of: answer, region)
         let isRead = self.waitUntilRead(json["UUID"]?.string ?? "")
         if self.command.has("--json") { return self.console.print(json) }
-        let id = TriggerView.shortened(json["UUID"])
+        let id = TriggerView.shortened(json["UUID"]?.string ?? "")
         self.console.print(
             "\(id): added a trigger on \(table) in \(region.name)\n"
                 + (isRead ? "" : "no node has started reading the stream yet\n")
@@ -62,10 +63,9 @@ struct TriggerCommand {
     private func waitUntilRead(_ id: String) -> Bool {
         let client = ControlClient(cluster: self.cluster)
         for _ in 0..<60 {
-            let report = try? client.ask("GET", "/v1/triggers", timeoutMilliseconds: 5_000)
-            let trigger = report?.list("triggers").first { $0["id"]?.string == id }
-            if trigger?["known"]?.bool == true { return true }
-            if report == nil { return false }
+            let report = try? client.call(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
+            guard let triggers = report?.value.triggers else { return false }
+            if triggers.contains(where: { $0.id == id && $0.known }) { return true }
             usleep(50_000)
         }
         return false

@@ -1,18 +1,17 @@
 import CommandKit
-import JSON
+import ControlAPI
 
 /// `atoll triggers` for people.
 struct TriggerView {
     let style: TextStyle
 
     /// `logs` tells where a function's output is, if it has printed anything.
-    func list(_ json: JSONValue, logs: (String) -> String?) -> String {
-        let triggers = json.list("triggers")
+    func list(_ triggers: [SupervisorAPI.Trigger], logs: (String) -> String?) -> String {
         guard !triggers.isEmpty else {
             return
                 "no triggers; to add one: atoll trigger add TABLE --exec \"python3 handler.py\"\n"
         }
-        let hasLost = triggers.contains { $0["abandoned"]?.int ?? 0 > 0 }
+        let hasLost = triggers.contains { $0.abandoned ?? 0 > 0 }
         var table = ReportTable(
             headings: [
                 "trigger", "table", "region", "function", "behind", "processed", "discarded",
@@ -21,12 +20,12 @@ struct TriggerView {
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
-            let abandoned = Self.count("abandoned", of: trigger)
+            let abandoned = Self.count(trigger.abandoned, of: trigger)
             table.row([
-                .plain(Self.shortened(trigger["id"])), .plain(trigger["table"]?.string ?? ""),
-                .plain(trigger["region"]?.string ?? ""),
+                .plain(Self.shortened(trigger.id)), .plain(trigger.table),
+                .plain(trigger.region),
                 .plain(Self.function(trigger)),
-                self.behind(trigger), .number(Self.count("taken", of: trigger).text()),
+                self.behind(trigger), .number(Self.count(trigger.taken, of: trigger).text()),
                 abandoned.least ?? 0 > 0
                     ? .warningNumber(abandoned.text()) : .number(abandoned.text()),
             ])
@@ -36,45 +35,46 @@ struct TriggerView {
     }
 
     /// What a partition that nobody reads has counted is missing.
-    private static func count(_ name: String, of trigger: JSONValue) -> Measured {
-        guard let count = trigger[name]?.uint64 else { return .unknown }
-        return trigger["partitionsRead"] == trigger["partitions"] ? .exact(count) : .atLeast(count)
+    private static func count(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> Measured {
+        guard let count else { return .unknown }
+        return trigger.partitionsRead == trigger.partitions ? .exact(count) : .atLeast(count)
     }
 
-    private static func function(_ trigger: JSONValue) -> String {
-        KeyText.line(trigger["command"]?.string ?? trigger["function"]?.string ?? "")
+    private static func function(_ trigger: SupervisorAPI.Trigger) -> String {
+        KeyText.line(trigger.command ?? trigger.function)
     }
 
-    static func shortened(_ id: JSONValue?) -> String { String((id?.string ?? "").prefix(8)) }
+    static func shortened(_ id: String) -> String { String(id.prefix(8)) }
 
     /// How old the oldest change is that the function has not taken.
-    private func behind(_ trigger: JSONValue) -> TableCell {
-        if trigger["enabled"]?.bool == false { return .dim("disabled") }
-        if trigger["known"]?.bool != true { return .warning("unknown") }
-        guard let age = trigger["oldestAgeNs"]?.uint64 else { return .number("0 s") }
+    private func behind(_ trigger: SupervisorAPI.Trigger) -> TableCell {
+        if !trigger.enabled { return .dim("disabled") }
+        if !trigger.known { return .warning("unknown") }
+        guard let age = trigger.oldestAgeNs else { return .number("0 s") }
         let text = Figures.duration(age)
         return age > 5_000_000_000 ? .warningNumber(text) : .number(text)
     }
 
     /// What people should know of a trigger, a line each.
-    private func troubles(of trigger: JSONValue, _ logs: (String) -> String?) -> String {
-        let name = self.style.yellow(Self.shortened(trigger["id"])) + ": "
+    private func troubles(of trigger: SupervisorAPI.Trigger, _ logs: (String) -> String?) -> String
+    {
+        let name = self.style.yellow(Self.shortened(trigger.id)) + ": "
         var lines = self.states(of: trigger)
-        if let error = trigger["reportError"]?.string {
+        if let error = trigger.reportError {
             lines.append("cannot record discarded batches: \(Self.line(error))")
         }
-        if let error = trigger["lastError"]?.string {
-            let failures = trigger["failures"]?.int ?? 0
+        if let error = trigger.lastError {
+            let failures = trigger.failures ?? 0
             let waits =
                 failures > 0
                 ? "its shard is blocked; failed \(failures) ×" : "the last invocation failed"
             lines.append("\(waits): \(Self.line(error))")
-        } else if let calling = trigger["callingNs"]?.uint64, calling > Self.patience {
+        } else if let calling = trigger.callingNs, calling > Self.patience {
             lines.append("its function has been running for \(Figures.duration(calling))")
         }
         var text = lines.map { name + $0 + "\n" }.joined()
-        if trigger["lastError"]?.string != nil, trigger["command"]?.string != nil,
-            let log = logs(trigger["function"]?.string ?? "")
+        if trigger.lastError != nil, trigger.command != nil,
+            let log = logs(trigger.function)
         {
             text += self.style.dim("  function log: \(log)\n")
         }
@@ -87,12 +87,12 @@ struct TriggerView {
     /// A function's words, in one line.
     private static func line(_ error: String) -> String { KeyText.line(error, max: 300) }
 
-    private func states(of trigger: JSONValue) -> [String] {
+    private func states(of trigger: SupervisorAPI.Trigger) -> [String] {
         var lines: [String] = []
-        let all = trigger["partitions"]?.int ?? 0
-        let held = trigger["partitionsCutOff"]?.int ?? 0
-        let unread = all - held - (trigger["partitionsRead"]?.int ?? 0)
-        if trigger["known"]?.bool != true, unread > 0 {
+        let all = trigger.partitions
+        let held = trigger.partitionsCutOff
+        let unread = all - held - trigger.partitionsRead
+        if !trigger.known, unread > 0 {
             lines.append(
                 "\(unread) of \(all) partitions are not being read: they have no reachable "
                     + "leader, or their stream is not open yet"
@@ -104,39 +104,39 @@ struct TriggerView {
                     + "lease or cannot reach the catalog leader; see atoll faults"
             )
         }
-        if trigger["deleted"]?.bool == true {
+        if trigger.deleted {
             // Kinesis is named by an ARN, and is no trigger to Lambda's API.
             let end =
-                trigger["function"]?.string?.hasPrefix("arn:") == true
+                trigger.function.hasPrefix("arn:")
                 ? "It is removed automatically when those changes expire"
-                : "Remove it: atoll trigger remove \(Self.shortened(trigger["id"]))"
+                : "Remove it: atoll trigger remove \(Self.shortened(trigger.id))"
             lines.append("its table was deleted; earlier changes are still delivered. \(end)")
-        } else if trigger["ended"]?.bool == true {
+        } else if trigger.ended {
             lines.append(
                 "its stream was disabled; a new stream needs a new trigger"
             )
         }
-        if trigger["missed"]?.bool == true {
+        if trigger.missed {
             lines.append(
                 "stream records were trimmed before they were read (see stream-retention and "
                     + "stream-limit in docs/reference/topology.md)"
             )
         }
-        if let skipped = trigger["skipped"]?.int, skipped > 0 {
-            lines.append("its filters skipped \(Figures.count(skipped, "change"))")
+        if let skipped = trigger.skipped, skipped > 0 {
+            lines.append("its filters skipped \(Figures.count(Int(clamping: skipped), "change"))")
         }
         return lines
     }
 
     /// One call, as `--follow` shows it.
-    func line(_ call: JSONValue) -> String {
-        let time = TimeText.moment(call["atNs"]?.uint64 ?? 0)
-        let changes = Figures.count(call["changes"]?.int ?? 0, "change")
-        let took = Figures.duration(call["tookNs"]?.uint64 ?? 0)
-        let place = "\(call["region"]?.string ?? "") \(call["table"]?.string ?? "")"
-        let function = KeyText.line(call["function"]?.string ?? "")
+    func line(_ call: NodeAPI.TriggerCall) -> String {
+        let time = TimeText.moment(call.atNs)
+        let changes = Figures.count(call.changes, "change")
+        let took = Figures.duration(call.tookNs)
+        let place = "\(call.region ?? "") \(call.table)"
+        let function = KeyText.line(call.function)
         let what = "\(time)  \(place) → \(function): \(changes) in \(took)"
-        guard let error = call["error"]?.string else { return what + "\n" }
+        guard let error = call.error else { return what + "\n" }
         return what + self.style.yellow(", failed") + ": \(Self.line(error))\n"
     }
 }

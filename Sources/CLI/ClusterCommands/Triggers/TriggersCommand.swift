@@ -1,5 +1,6 @@
 import ClusterFiles
 import CommandKit
+import ControlAPI
 import Glibc
 import JSON
 
@@ -11,24 +12,24 @@ struct TriggersCommand {
 
     func run() throws(ClusterError) -> Int32 {
         let view = TriggerView(style: self.console.style)
-        let json = try self.client.ask("GET", "/v1/triggers")
+        let reply = try self.client.call(SupervisorAPI.triggers)
         guard self.command.has("--follow") else {
             let functions = FunctionFolder(ClusterDirectory(path: self.client.cluster.directory))
-            self.console.print(json, for: self.command, or: view.list(json, logs: functions.log))
+            let text = view.list(reply.value.triggers, logs: functions.log)
+            self.console.print(reply.json, for: self.command, or: text)
             return ExitCode.done
         }
-        var known = Set(json.list("calls").map { $0.serialized() })
+        func line(_ call: NodeAPI.TriggerCall) -> String {
+            String(decoding: JSONValue(encoding: call).serialized(), as: UTF8.self) + "\n"
+        }
+        var known = Set(reply.value.calls.map(line))
         while true {
             usleep(300_000)
-            let calls = try self.client.ask("GET", "/v1/triggers").list("calls")
-            for call in calls where !known.contains(call.serialized()) {
-                if self.command.has("--json") {
-                    self.console.print(String(decoding: call.serialized(), as: UTF8.self) + "\n")
-                } else {
-                    self.console.print(view.line(call))
-                }
+            let calls = try self.client.call(SupervisorAPI.triggers).value.calls
+            for call in calls where !known.contains(line(call)) {
+                self.console.print(self.command.has("--json") ? line(call) : view.line(call))
             }
-            known = Set(calls.map { $0.serialized() })
+            known = Set(calls.map(line))
         }
     }
 }

@@ -1,49 +1,50 @@
 import ClusterProcesses
 import ControlAPI
 import ControlServer
-import HTTP
 import JSON
 import Telemetry
 import Topology
 
 extension Supervisor {
     func addTableRoutes(to router: inout Router) {
-        router.addUntyped(.get, "/v1/partitions") { request in
-            await self.telemetry.partitions.list(
-                table: request.value("table"),
-                region: request.value("region")
-            )
+        router.add(SupervisorAPI.partitions) { (request, _) async throws(APIError) in
+            try await self.telemetry.partitions.list(table: request.table, region: request.region)
         }
-        router.addUntyped(.post, "/v1/partitions/split") { request in
-            await self.telemetry.partitions.reshape(request.json, isMerge: false)
+        // This route is raw because its 202 response is not an error.
+        router.addRaw(SupervisorAPI.splitPartition) { http in
+            do throws(APIError) {
+                let request = try SupervisorAPI.splitPartition.decode(
+                    path: http.path,
+                    query: http.query,
+                    body: http.body
+                )
+                let begun = try await self.telemetry.partitions.reshape(request, isMerge: false)
+                return .control(ControlAnswer(200, JSONValue(encoding: begun)))
+            } catch {
+                let body = error.status == 202 ? error.details : error.json
+                return .control(ControlAnswer(error.status, body))
+            }
         }
-        router.addUntyped(.post, "/v1/partitions/merge") { request in
-            await self.telemetry.partitions.reshape(request.json, isMerge: true)
+        router.add(SupervisorAPI.mergePartitions) { (request, _) async throws(APIError) in
+            try await self.telemetry.partitions.reshape(request, isMerge: true)
         }
-        router.addUntyped(.get, "/v1/dax/use") { request in
-            await self.telemetry.cacheDesk.use(in: request.value("region"))
+        router.add(SupervisorAPI.daxUse) { (request, _) async throws(APIError) in
+            try await self.telemetry.cacheDesk.use(in: request.region)
         }
-        router.addUntyped(.post, "/v1/dax/flush") { request in
-            await self.telemetry.cacheDesk.flush(request.json)
+        router.add(SupervisorAPI.flushDax) { (request, _) async throws(APIError) in
+            try await self.telemetry.cacheDesk.flush(request)
         }
-        router.addUntyped(.get, "/v1/traffic") { request in
-            ControlAnswer(200, await self.telemetry.traffic(request))
+        router.add(SupervisorAPI.traffic) { request, _ in await self.telemetry.traffic(request) }
+        router.add(SupervisorAPI.capacity) { (request, _) async throws(APIError) in
+            let regions = request.region.map { [$0] } ?? self.cluster.regionNames
+            try self.cluster.check(regions: regions)
+            let (usage, scale) = (self.telemetry.usage, self.cluster.topology.tables.capacity)
+            return try await CapacityReport.answer(request, usage, regions: regions, scale: scale)
         }
-        router.addUntyped(.get, "/v1/capacity") { request in
-            let regions = request.value("region").map { [$0] } ?? self.cluster.regionNames
-            if let error = self.cluster.unknown(regions) { return error }
-            let scale = self.cluster.topology.tables.capacity
-            return await CapacityReport.answer(
-                request,
-                self.telemetry.usage,
-                regions: regions,
-                scale: scale
-            )
-        }
-        router.addUntyped(.post, "/v1/usage/collect") { _ in
+        router.add(SupervisorAPI.collectUsage) { _, _ in
             await self.telemetry.caches.count()
             await self.telemetry.usage.collect(withKeys: false)
-            return ControlAnswer(200, ["ok": true])
+            return Acknowledgment()
         }
     }
 }

@@ -1,6 +1,5 @@
 public import ClusterReports
-import CommandKit
-import JSON
+public import ControlAPI
 
 /// How much the counters of caches have grown, although each begins anew with its process.
 public struct CacheLedger {
@@ -12,7 +11,7 @@ public struct CacheLedger {
     }
 
     private struct Reading {
-        var pid: Int?
+        var pid: Int32?
         var uptime: UInt64
         var hits: UInt64
         var misses: UInt64
@@ -64,21 +63,21 @@ public struct CacheLedger {
         _ growth: inout Growth
     ) -> Reading? {
         // Of two questions the earlier may be answered later.
-        guard let uptime = node.status?["uptimeNs"]?.uint64, uptime >= before?.uptime ?? 0 else {
+        guard let uptime = node.status?.uptimeNs, uptime >= before?.uptime ?? 0 else {
             return before
         }
         func grown(_ count: UInt64, _ former: UInt64?) -> UInt64 { count - min(count, former ?? 0) }
         var reading = Reading(
             pid: node.pid,
             uptime: uptime,
-            hits: node.sum("itemHits", "pageHits"),
-            misses: node.sum("itemMisses", "pageMisses"),
+            hits: node.counts.hits,
+            misses: node.counts.misses,
             saved: [:]
         )
         growth.hits[node.name] = grown(reading.hits, before?.hits)
         growth.misses &+= grown(reading.misses, before?.misses)
         for table in node.tables {
-            let (name, saved) = (table["name"]?.string ?? "", table.count("savedHalfUnits"))
+            let (name, saved) = (table.name, table.savedHalfUnits)
             reading.saved[name] = saved
             let more = grown(saved, before?.saved[name])
             guard more > 0 else { continue }
@@ -89,7 +88,7 @@ public struct CacheLedger {
 
     /// Of the last ten seconds; nil while a node may serve and does not tell, or none tells.
     public func recent(_ report: CacheReport) -> (hits: UInt64, misses: UInt64)? {
-        guard report.speaker != nil, !report.nodes.contains(where: { $0.state == "silent" })
+        guard report.speaker != nil, !report.nodes.contains(where: { $0.role == "silent" })
         else { return nil }
         let growths = self.growths[report.id] ?? []
         let hits = growths.flatMap(\.hits.values).reduce(0, &+)

@@ -1,5 +1,5 @@
 import ClusterReports
-import CommandKit
+import ControlAPI
 import JSON
 
 /// What `GET /metrics` tells of the clusters of DAX; counters begin with each node.
@@ -31,7 +31,9 @@ struct CacheMetrics {
             .gauge,
             "Compared items whose cached value differs from the table."
         )
-        for (labels, sample) in samples { page.sample(labels, sample.json["count"]) }
+        for (labels, sample) in samples {
+            page.sample(labels, sample.isBlind ? nil : .integer(sample.stale.count))
+        }
         page.begin(
             "dax_stale_left_seconds",
             .gauge,
@@ -47,39 +49,50 @@ struct CacheMetrics {
         let nodes = self.nodes
         page.begin("dax_node_ready", .gauge, "1 if the DAX node is serving as primary or replica.")
         for (labels, node) in nodes {
-            page.sample(labels, ["primary", "replica"].contains(node.state) ? 1 : 0)
+            page.sample(labels, ["primary", "replica"].contains(node.role) ? 1 : 0)
         }
         page.begin("dax_node_primary", .gauge, "1 if the DAX node reports that it is the primary.")
         for (labels, node) in nodes where node.status != nil {
-            page.sample(labels, node.state == "primary" ? 1 : 0)
+            page.sample(labels, node.role == "primary" ? 1 : 0)
         }
         page.begin("dax_items", .gauge, "Entries in the DAX node's item cache.")
         for (labels, node) in nodes { page.sample(labels, node.items.map { .integer($0) }) }
-        let figures: [(String, String, Exposition.Kind, String)] = [
-            ("pages", "dax_pages", .gauge, "Entries in the DAX node's query cache."),
-            ("bytes", "dax_used_bytes", .gauge, "Memory used by cache entries, in bytes."),
-            ("bytesMax", "dax_limit_bytes", .gauge, "Memory limit for cache entries, in bytes."),
-            ("evicted", "dax_evictions_total", .counter, "Cache entries evicted to free memory."),
+        let figures: [((DaxNodeAPI.Status) -> JSONValue, String, Exposition.Kind, String)] = [
+            ({ .integer($0.pages) }, "dax_pages", .gauge, "Entries in the DAX node's query cache."),
+            (
+                { .integer($0.bytes) }, "dax_used_bytes", .gauge,
+                "Memory used by cache entries, in bytes."
+            ),
+            (
+                { .integer($0.bytesMax) }, "dax_limit_bytes", .gauge,
+                "Memory limit for cache entries, in bytes."
+            ),
+            (
+                { .integer($0.evicted) }, "dax_evictions_total", .counter,
+                "Cache entries evicted to free memory."
+            ),
         ]
         for (field, name, kind, help) in figures {
             page.begin(name, kind, help)
-            for (labels, node) in nodes { page.sample(labels, node.status?[field]) }
+            for (labels, node) in nodes { page.sample(labels, node.status.map(field)) }
         }
     }
 
     private func writeTables(_ page: inout Exposition) {
         let rows = self.nodes.flatMap { labels, node in
-            node.tables.map { (labels: labels + [("table", $0["name"]?.string ?? "")], row: $0) }
+            node.tables.map { (labels: labels + [("table", $0.name)], row: $0) }
         }
-        for (name, field) in [("hits", "Hits"), ("misses", "Misses")] {
+        for (name, isHit) in [("hits", true), ("misses", false)] {
             page.begin(
                 "dax_\(name)_total",
                 .counter,
                 "Cache \(name) of eventually consistent reads, by item or query page."
             )
             for (labels, row) in rows {
-                page.sample(labels + [("kind", "item")], row["item" + field])
-                page.sample(labels + [("kind", "query")], row["page" + field])
+                let (items, pages) =
+                    isHit ? (row.itemHits, row.pageHits) : (row.itemMisses, row.pageMisses)
+                page.sample(labels + [("kind", "item")], count: items)
+                page.sample(labels + [("kind", "query")], count: pages)
             }
         }
         page.begin(
@@ -87,7 +100,7 @@ struct CacheMetrics {
             .counter,
             "Read capacity units saved by cache hits."
         )
-        for (labels, row) in rows { page.sample(labels, .units(half: row.count("savedHalfUnits"))) }
+        for (labels, row) in rows { page.sample(labels, .units(half: row.savedHalfUnits)) }
     }
 }
 

@@ -1,5 +1,6 @@
 public import ClusterReports
 import CommandKit
+public import ControlAPI
 public import Dashboard
 
 /// What is worth an event of one cache: another primary, and that it begins or ends to be stale.
@@ -35,7 +36,7 @@ public struct CacheNews {
             }
             (self.isStale, self.toldAt) = (true, now)
             let origin = entry.writtenIn.map { ", written in \($0)" } ?? ""
-            let end = entry.left.map { "for another \(Figures.duration($0))" } ?? "until evicted"
+            let end = entry.leftNs.map { "for another \(Figures.duration($0))" } ?? "until evicted"
             let text =
                 "\(title) serves \(entry.cached) for \(entry.table) \(entry.key) \(end); "
                 + "the table holds \(entry.stored)\(origin)"

@@ -1,9 +1,9 @@
 public import ClusterReports
 public import CommandKit
+public import ControlAPI
 public import Dashboard
 import EventLoop
 import HTTPClient
-import JSON
 
 /// Looks at the clusters of DAX every second: what they count, and which of their items are stale.
 ///
@@ -20,7 +20,7 @@ import JSON
 
     private let loop: EventLoop
     private let http: HTTPClient
-    private let clusters: () async -> [JSONValue]
+    private let clusters: () async -> [CacheReport]
     private let nodePorts: (_ region: String) -> [UInt16]
     private let tell: (FilmEvent.Kind, String) -> Void
     private var ledger = CacheLedger()
@@ -30,7 +30,7 @@ import JSON
     /// `nodePorts` are those of a region's database nodes that may answer.
     init(
         on loop: EventLoop,
-        clusters: @escaping () async -> [JSONValue],
+        clusters: @escaping () async -> [CacheReport],
         nodePorts: @escaping (String) -> [UInt16],
         tell: @escaping (FilmEvent.Kind, String) -> Void
     ) {
@@ -69,7 +69,7 @@ import JSON
     /// Asks all nodes now: what they had answered before the call is counted after it.
     @discardableResult
     public func count() async -> [CacheReport] {
-        let reports = await self.clusters().map { CacheReport($0) }
+        let reports = await self.clusters()
         self.ledger.take(reports, now: self.loop.now)
         return reports
     }
@@ -100,29 +100,33 @@ import JSON
         return again.map { StaleSample(entries, stored: stored, again: $0) }
     }
 
-    private func entries(at port: UInt16, limit: Int) async -> [JSONValue]? {
-        let target = "/_atoll/entries?limit=\(limit)"
-        let result = await self.http.send(
-            .init("GET", target, port: port, timeoutMilliseconds: 1_000)
-        )
-        return (try? result.get())?.json?["entries"]?.array
+    private func entries(at port: UInt16, limit: Int) async -> [DaxNodeAPI.Entry]? {
+        let request = DaxNodeAPI.EntriesRequest { $0.limit = limit }
+        return await self.http.call(
+            DaxNodeAPI.entries,
+            request,
+            port: port,
+            timeoutMilliseconds: 1_000
+        )?.entries
     }
 
     /// Each node tells of the partitions that it leads; an older one knows no such page.
-    private func stored(_ entries: [JSONValue], in region: String) async -> [JSONValue?] {
+    private func stored(_ entries: [DaxNodeAPI.Entry], in region: String) async -> [NodeAPI.Peek
+        .Item?]
+    {
         guard !entries.isEmpty else { return [] }
-        let asked = entries.map { entry in
-            JSONValue.object(["table", "key", "stamp"].map { .init($0, entry[$0] ?? .null) })
+        var body = NodeAPI.PeekRequest()
+        body.items = entries.map { entry in
+            .init { ($0.table, $0.key, $0.stamp) = (entry.table, entry.key, entry.stamp) }
         }
-        let body: JSONValue = ["items": .array(asked)]
         let results = await self.http.gather(
             self.nodePorts(region).map {
-                .init("POST", "/_atoll/peek", port: $0, body: body, timeoutMilliseconds: 1_000)
+                NodeAPI.peek.request(body, port: $0, timeoutMilliseconds: 1_000)
             }
         )
-        let answers = results.compactMap { (try? $0.get())?.json?["items"]?.array }
+        let answers = results.compactMap { NodeAPI.peek.response($0)?.items }
             .filter { $0.count == entries.count }
-        return entries.indices.map { place in answers.first { $0[place] != .null }?[place] }
+        return entries.indices.map { place in answers.compactMap { $0[place] }.first }
     }
 
     // MARK: Showing
@@ -133,13 +137,13 @@ import JSON
             let report = sight.report
             guard let region = regions.firstIndex(of: report.region) else { return nil }
             var cache = Moment.Cache(report.name, region: region)
-            cache.nodes = report.nodes.map { Moment.Cache.Node($0.name, state: $0.state) }
+            cache.nodes = report.nodes.map { Moment.Cache.Node($0.name, state: $0.role) }
             let recent = self.ledger.recent(report)
             (cache.hits, cache.misses) = (recent?.hits, recent?.misses)
             guard let sample = sight.sample, !sample.isBlind else { return cache }
             (cache.compared, cache.stale) = (UInt64(sample.compared), UInt64(sample.stale.count))
             cache.left = sample.longestLeft.map { $0 / 1_000 }
-            cache.examples = sample.stale.prefix(Self.examplesMax).map { $0.json(per: 1_000) }
+            cache.examples = sample.stale.prefix(Self.examplesMax).map(\.filmed)
             return cache
         }
     }

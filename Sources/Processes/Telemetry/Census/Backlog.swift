@@ -1,5 +1,5 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What one region has committed and another has not applied.
 public struct Backlog: Equatable, Sendable {
@@ -44,16 +44,16 @@ public struct Backlog: Equatable, Sendable {
         parts.dropFirst().reduce(parts.first ?? .none, +)
     }
 
-    /// How long ago the source was heard of, in milliseconds: 0 where it answers, null where it
-    /// never did.
-    public func heard(now: UInt64) -> JSONValue {
-        if self.changes.most != nil { return 0 }
-        return self.heardAt.map { .integer((now - min(now, $0)) / 1_000_000) } ?? .null
-    }
-
-    public func members(now: UInt64) -> [JSONValue.Member] {
-        self.changes.members("backlogChanges") + self.bytes.members("backlogBytes")
-            + self.age.members("watermarkAgeUs") + [.init("sourceHeardMs", self.heard(now: now))]
+    public func bounds(now: UInt64) -> SupervisorAPI.BacklogBounds {
+        let (changes, bytes, age) = (self.changes, self.bytes, self.age)
+        let silence = self.heardAt.map { (now - min(now, $0)) / 1_000_000 }
+        return SupervisorAPI.BacklogBounds {
+            ($0.backlogChanges, $0.backlogChangesMin, $0.backlogChangesMax) = changes.bounds
+            ($0.backlogBytes, $0.backlogBytesMin, $0.backlogBytesMax) = bytes.bounds
+            ($0.watermarkAgeUs, $0.watermarkAgeUsMin, $0.watermarkAgeUsMax) = age.bounds
+            // Only a source that responds gives an upper bound.
+            $0.sourceHeardMs = changes.most == nil ? silence : 0
+        }
     }
 }
 
@@ -72,16 +72,18 @@ public struct StrandedChanges: Equatable, Sendable {
     /// So many tables are named.
     private static let namedMax = 100
 
-    public func json(now: UInt64) -> JSONValue {
-        .object(
-            [
-                .init("region", .string(self.region)), .init("answers", .bool(self.isPresent)),
-                .init("hasGlobalTables", .bool(self.hasGlobalTables)),
-                .init(
-                    "ownTables",
-                    .array(self.ownTables.prefix(Self.namedMax).map { .string($0) })
-                ), .init("ownTableCount", .integer(self.ownTables.count)),
-            ] + self.backlog.members(now: now)
-        )
+    public func message(now: UInt64) -> SupervisorAPI.Stranded {
+        let region = SupervisorAPI.StrandedRegion {
+            ($0.region, $0.answers) = (self.region, self.isPresent)
+            ($0.hasGlobalTables, $0.ownTableCount) = (self.hasGlobalTables, self.ownTables.count)
+            $0.ownTables = Array(self.ownTables.prefix(Self.namedMax))
+        }
+        return .init(region, self.backlog.bounds(now: now))
+    }
+}
+
+extension Measured {
+    var bounds: (exact: UInt64?, least: UInt64?, most: UInt64?) {
+        (self.exact, self.least, self.most)
     }
 }

@@ -1,6 +1,6 @@
 public import ClusterReports
 import CommandKit
-public import JSON
+public import ControlAPI
 public import Topology
 
 /// What every node said last of the changes that it holds: who lacks what, whoever has died.
@@ -36,7 +36,7 @@ public struct ChangeCensus: Sendable {
     /// Takes what all nodes answered to one question; nil where one did not.
     ///
     /// A round that was overtaken by a later one is passed over.
-    public mutating func take(_ answers: [JSONValue?], askedAt: UInt64, heardAt: UInt64) {
+    public mutating func take(_ answers: [NodeAPI.Changes?], askedAt: UInt64, heardAt: UInt64) {
         guard askedAt >= self.askedAt else { return }
         self.askedAt = askedAt
         for (node, answer) in answers.enumerated() {
@@ -44,11 +44,15 @@ public struct ChangeCensus: Sendable {
             guard let answer else { continue }
             var voice = NodeVoice(answer, of: node, heardAt: heardAt)
             // Who lost his disk has forgotten which tables there are: they are there still.
-            if let former = self.voices[node], former.catalogVersion > voice.catalogVersion {
-                voice.catalogVersion = former.catalogVersion
+            if let former = self.voices[node], former.report.catalogVersion > answer.catalogVersion
+            {
+                voice.report.catalogVersion = former.report.catalogVersion
                 voice.tables = former.tables
-                voice.triggers = former.triggers
-                voice.successions = former.successions
+                voice.report.triggers = NodeAPI.TriggerProgress {
+                    $0.triggers = former.report.triggers?.triggers ?? []
+                    $0.readers = answer.triggers?.readers ?? []
+                }
+                voice.report.successions = former.report.successions
             }
             self.voices[node] = voice
         }
@@ -89,8 +93,8 @@ public struct ChangeCensus: Sendable {
         let voices = self.regions.indices.compactMap { node -> StrongTable.Voice? in
             guard let region = self.regions[node], let voice = self.presentVoice(of: node)
             else { return nil }
-            let version = voice.catalogVersion
-            return .init(region: region, catalogVersion: version, tables: voice.strongTables)
+            let (version, tables) = (voice.report.catalogVersion, voice.report.strongTables ?? [])
+            return .init(region: region, catalogVersion: version, tables: tables)
         }
         return StrongTable.all(by: voices)
     }
@@ -105,7 +109,7 @@ public struct ChangeCensus: Sendable {
         var census = TriggerCensus()
         for account in self.accounts { census.take(known: account.triggers, of: account.name) }
         for node in self.regions.indices {
-            census.take(readers: self.presentVoice(of: node)?.triggerReaders ?? [])
+            census.take(readers: self.presentVoice(of: node)?.report.triggers?.readers ?? [])
         }
         return census
     }

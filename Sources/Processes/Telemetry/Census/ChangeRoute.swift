@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 
 /// The way of changes from one region to another.
 ///
@@ -37,10 +38,10 @@ struct ChangeRoute {
             return .unknown(heardAt: self.source.heardAt)
         }
         let arrived = self.arrived(of: sender, in: table)
-        if let way = counted.lead?.ways[self.destination.name] {
+        if let way = counted.lead?.way(to: self.destination.name) {
             return Self.backlog(of: way, arrived: arrived, now)
         }
-        let former = counted.formerLead?.ways[self.destination.name]
+        let former = counted.formerLead?.way(to: self.destination.name)
         if sender.isRetired, counted.isClosed {
             // A region that joined since was given the items by the heirs.
             let isOwed = counted.lead == nil && (counted.formerLead == nil || former != nil)
@@ -51,7 +52,7 @@ struct ChangeRoute {
         let missing = counted.changes - min(counted.changes, held)
         var age = Measured.unknown
         if missing > 0 {
-            if let former, former.acknowledged == held, let oldest = former.oldest {
+            if let former, former.acknowledged == held, let oldest = former.oldestNs {
                 age = .exact((now - min(now, oldest)) / 1_000)
             } else {
                 age = .atLeast((now - min(now, counted.heardAt)) / 1_000)
@@ -90,22 +91,26 @@ struct ChangeRoute {
 
     /// What a leader has no receipt for, less what has arrived all the same.
     private static func backlog(
-        of way: NodeVoice.Way,
+        of way: NodeAPI.Changes.Way,
         arrived: ClosedRange<UInt64>?,
         _ now: UInt64
     ) -> Backlog {
-        let age = way.oldest.map { (now - min(now, $0)) / 1_000 } ?? 0
+        let age = way.oldestNs.map { (now - min(now, $0)) / 1_000 } ?? 0
         let beyondReceipt = { (count: UInt64) in count - min(count, way.acknowledged) }
         let unreceipted = beyondReceipt(arrived?.lowerBound ?? 0)
-        guard way.changes > unreceipted else { return .none }
-        let missing = way.changes - unreceipted
+        guard way.backlogChanges > unreceipted else { return .none }
+        let missing = way.backlogChanges - unreceipted
         let isExact = arrived.map { beyondReceipt($0.upperBound) == unreceipted } ?? false
         if isExact, unreceipted == 0 {
-            return Backlog(changes: .exact(missing), bytes: .exact(way.bytes), age: .exact(age))
+            return Backlog(
+                changes: .exact(missing),
+                bytes: .exact(way.backlogBytes),
+                age: .exact(age)
+            )
         }
         return Backlog(
             changes: isExact ? .exact(missing) : .atMost(missing),
-            bytes: .atMost(way.bytes),
+            bytes: .atMost(way.backlogBytes),
             age: .atMost(age)
         )
     }

@@ -1,5 +1,6 @@
 public import ClusterProcesses
 public import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
 
@@ -44,12 +45,36 @@ public enum ListeningPace {
     @discardableResult
     public func look() async -> UInt64 {
         let askedAt = self.loop.now
-        let answers = await self.http.ask(self.nodes, "/_atoll/changes", timeoutMilliseconds: 1_000)
-        let pages = zip(self.nodes, answers).map { $0.onOwnClock($1?.json) }
+        let asked = self.nodes.filter(\.answers)
+        var pages = [NodeAPI.Changes?](repeating: nil, count: self.nodes.count)
+        let results = await self.http.gather(
+            asked.map { NodeAPI.changes.request(port: $0.port, timeoutMilliseconds: 1_000) }
+        )
+        var slowest: UInt64 = 0
+        for (node, result) in zip(asked, results) {
+            guard var page = NodeAPI.changes.response(result) else { continue }
+            node.adjust(&page)
+            pages[node.index] = page
+            slowest = max(slowest, (try? result.get().elapsed) ?? 0)
+        }
         self.census.take(pages, askedAt: askedAt, heardAt: self.loop.now)
         for account in self.census.accounts where account.heardAt != nil {
             for text in self.news.take(account.successions, of: account.name) { self.tell(text) }
         }
-        return answers.compactMap { $0?.elapsed }.max() ?? 0
+        return slowest
+    }
+}
+
+extension NodeProcess {
+    /// Converts the monotonic times of a node on another host to the supervisor's clock.
+    fileprivate func adjust(_ page: inout NodeAPI.Changes) {
+        guard self.agent != nil else { return }
+        for (place, replica) in page.replicas.enumerated() {
+            for (index, way) in (replica.lead?.ways ?? []).enumerated() {
+                page.replicas[place].lead?.ways[index].oldestNs = way.oldestNs.map {
+                    self.onOwnClock($0)
+                }
+            }
+        }
     }
 }

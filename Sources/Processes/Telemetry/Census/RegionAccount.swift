@@ -1,4 +1,4 @@
-public import JSON
+public import ControlAPI
 
 /// What is known of one region, by what its nodes said last.
 ///
@@ -26,8 +26,8 @@ public struct RegionAccount: Sendable {
     public private(set) var isPresent = false
     public private(set) var heardAt: UInt64?
     public private(set) var tables: [String: NodeVoice.Table] = [:]
-    public private(set) var triggers: [JSONValue] = []
-    private(set) var successions: [JSONValue] = []
+    public private(set) var triggers: [NodeAPI.Trigger] = []
+    private(set) var successions: [NodeAPI.Succession] = []
     public private(set) var partitions: [UInt64: Partition] = [:]
     /// Of whom the tables are known: whether it answers, and its catalog's version.
     private var tablesFrom: (present: Bool, version: UInt64)?
@@ -38,8 +38,8 @@ public struct RegionAccount: Sendable {
         self.isPresent = self.isPresent || isPresent
         self.heardAt = max(self.heardAt ?? 0, voice.heardAt)
         self.takeTables(of: voice, isPresent)
-        for (id, replica) in voice.replicas {
-            self.partitions[id, default: Partition()].take(replica, voice.heardAt, isPresent)
+        for replica in voice.report.replicas {
+            self.partitions[replica.partition, default: Partition()].take(replica, voice, isPresent)
         }
     }
 
@@ -47,37 +47,44 @@ public struct RegionAccount: Sendable {
     /// that are equal, that of a node that answers.
     private mutating func takeTables(of voice: NodeVoice, _ isPresent: Bool) {
         if let known = self.tablesFrom {
-            let isLater = voice.catalogVersion > known.version
-            let isHeard = voice.catalogVersion == known.version && isPresent && !known.present
+            let isLater = voice.report.catalogVersion > known.version
+            let isHeard =
+                voice.report.catalogVersion == known.version && isPresent && !known.present
             guard isLater || isHeard else { return }
         }
-        self.tablesFrom = (isPresent, voice.catalogVersion)
+        self.tablesFrom = (isPresent, voice.report.catalogVersion)
         self.tables = voice.tables
-        self.triggers = voice.triggers
-        self.successions = voice.successions
+        self.triggers = voice.report.triggers?.triggers ?? []
+        self.successions = voice.report.successions
     }
 }
 
 extension RegionAccount.Partition {
     fileprivate mutating func take(
-        _ replica: NodeVoice.Replica,
-        _ heardAt: UInt64,
+        _ replica: NodeAPI.Changes.Replica,
+        _ voice: NodeVoice,
         _ isPresent: Bool
     ) {
+        let heardAt = voice.heardAt
+        let lead = replica.lead.map { NodeVoice.Lead(node: voice.node, report: $0) }
         self.changes = max(self.changes, replica.changes)
-        self.isClosed = self.isClosed || replica.isClosed
+        self.isClosed = self.isClosed || replica.closed
         self.heardAt = max(self.heardAt, heardAt)
         guard isPresent else {
-            if let lead = replica.lead, heardAt > self.formerHeardAt {
+            if let lead, heardAt > self.formerHeardAt {
                 self.formerLead = lead
                 self.formerHeardAt = heardAt
             }
             return
         }
         self.isPresent = true
-        self.held.merge(replica.held) {
-            max($0.lowerBound, $1.lowerBound)...max($0.upperBound, $1.upperBound)
+        for cursor in replica.inbound {
+            let origin = NodeVoice.Origin(region: cursor.source, partition: cursor.partition)
+            let known = self.held[origin] ?? 0...0
+            // After a merge, some keys have come as far as `partlyUpTo`.
+            let most = max(known.upperBound, cursor.upTo, cursor.partlyUpTo)
+            self.held[origin] = max(known.lowerBound, cursor.upTo)...most
         }
-        if let lead = replica.lead, lead.term > self.lead?.term ?? 0 { self.lead = lead }
+        if let lead, lead.report.term > self.lead?.report.term ?? 0 { self.lead = lead }
     }
 }

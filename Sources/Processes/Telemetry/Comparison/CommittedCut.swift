@@ -1,4 +1,4 @@
-public import JSON
+import ControlAPI
 
 /// What the regions of some tables had committed at one moment, and what of it is still to arrive.
 ///
@@ -15,14 +15,12 @@ public struct CommittedCut: Sendable {
         /// How many changes of the cut are not known to have arrived.
         public var missing: UInt64
 
-        public var json: JSONValue {
-            [
-                // From 1 on, as "atoll status" calls it.
-                "table": .string(self.table),
-                "partition": self.position.map { .integer($0 + 1) } ?? .null,
-                "source": .string(self.source), "destination": .string(self.destination),
-                "changes": .integer(self.missing),
-            ]
+        var message: SupervisorAPI.Diff.Missing {
+            let place = self.position.map { $0 + 1 }
+            return .init {
+                ($0.table, $0.partition, $0.changes) = (self.table, place, self.missing)
+                ($0.source, $0.destination) = (self.source, self.destination)
+            }
         }
     }
 
@@ -86,7 +84,7 @@ public struct CommittedCut: Sendable {
         else { return nil }
         let sender = senders[position]
         if sender.isRetired, route.backlog(of: sender, in: way.table, 0) == .none { return nil }
-        let known = source.partitions[sender.id]?.lead?.ways[way.destination]
+        let known = source.partitions[sender.id]?.lead?.way(to: way.destination)
         let held = route.arrived(of: sender, in: way.table)
         let arrived = max(known?.acknowledged ?? 0, held?.lowerBound ?? 0)
         guard arrived < commitment.committed else { return nil }

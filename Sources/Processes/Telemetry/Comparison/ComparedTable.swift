@@ -1,18 +1,11 @@
 import ClusterReports
+import ControlAPI
 import JSON
 
-/// The worse of two results is that of both.
-public enum ComparisonResult: Int, Comparable {
-    case equal, undecided, different
-
-    /// As programs are told.
-    public var word: String { "\(self)" }
-
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.rawValue < rhs.rawValue }
-}
-
-/// One table on its way to a result, and the result as JSON.
+/// The state of one table's comparison.
 struct ComparedTable {
+    typealias Diff = SupervisorAPI.Diff
+
     var table: LinkedTable
     var comparison: TableComparison
     /// By region, what its leaders said last.
@@ -49,93 +42,85 @@ struct ComparedTable {
         return self.isAlone || !isWaiting && isCompared
     }
 
-    func result(patience: UInt64) -> ComparisonResult {
+    func result(patience: UInt64) -> Diff.Outcome {
         guard !self.isAlone else { return .equal }
         guard self.comparison.differences(patience: patience).isEmpty else { return .different }
         let isWhole = !self.isSingledOut && self.table.members.count == self.table.present.count
         return isWhole && self.comparison.isEqual ? .equal : .undecided
     }
 
-    func json(patience: UInt64, now: UInt64) -> JSONValue {
+    func report(patience: UInt64, now: UInt64) -> Diff.Table {
         let result = self.result(patience: patience)
         let differences = self.comparison.differences(patience: patience)
-        var json: JSONValue = [
-            "table": .string(self.table.name), "result": .string(result.word),
-            "equal": .bool(result == .equal), "partitions": self.partitionCount,
-            "regions": .array(zip(self.comparison.regions, self.digests).map(self.json)),
-            "notCompared": .array(self.notCompared(now: now)),
-            "separateFrom": .array(self.table.separate.map { .string($0) }),
-            "lostReplica": .bool(self.table.isLostReplica),
-            "differencesFound": .integer(differences.count),
-            "differences": .array(differences.prefix(Self.differencesMax).map(\.json)),
-        ]
-        if self.isVerify { self.addVerifyFields(to: &json) }
-        return json
+        let counts = Set(self.table.members.map(\.partitions.count)).subtracting([0])
+        var report = Diff.Table()
+        (report.table, report.result, report.equal) = (self.table.name, result, result == .equal)
+        report.partitions = counts.count == 1 ? counts.first : nil
+        report.regions = zip(self.comparison.regions, self.digests).map(self.totals)
+        report.notCompared = self.notCompared(now: now)
+        (report.separateFrom, report.lostReplica) = (self.table.separate, self.table.isLostReplica)
+        report.differencesFound = differences.count
+        report.differences = differences.prefix(Self.differencesMax).map(\.message)
+        if self.isVerify { self.addVerifyFields(to: &report) }
+        return report
     }
 
     /// `/v1/verify` lists every region, has no null counts, and numbers partitions from 0.
-    private func addVerifyFields(to json: inout JSONValue) {
+    private func addVerifyFields(to report: inout Diff.Table) {
         let count = self.table.members.map(\.partitions.count).max() ?? 0
-        let regions = self.table.members.map { member -> JSONValue in
+        report.regions = self.table.members.map { member in
             let index = self.comparison.regions.firstIndex(of: member.region)
             let digests = index.map { self.digests[$0] } ?? []
-            var region = self.json(member.region, digests)
-            region["items"] = .integer(digests.map(\.items).reduce(0, +))
-            region["bytes"] = .integer(digests.map(\.bytes).reduce(0, +))
+            var region = self.totals(member.region, digests)
+            region.items = digests.map(\.items).reduce(0, +)
+            region.bytes = digests.map(\.bytes).reduce(0, +)
             return region
         }
-        let unanswered = (json["notCompared"]?.array ?? []).map { entry -> JSONValue in
-            let leaderless = entry["partitions"]?.array?.compactMap(\.int).map { $0 - 1 }
-            let partitions = (leaderless ?? Array(0..<count)).map { JSONValue.integer($0) }
-            return ["region": entry["region"] ?? .null, "partitions": .array(partitions)]
+        report.unanswered = report.notCompared.map { entry in
+            let partitions = entry.partitions?.map { $0 - 1 } ?? Array(0..<count)
+            return Diff.Skipped { ($0.region, $0.partitions) = (entry.region, partitions) }
         }
-        json["partitions"] = .integer(count)
-        json["regions"] = .array(regions)
-        json["unanswered"] = .array(unanswered)
-        json["differingBuckets"] = .integer(self.comparison.differingSlices)
-        json["differencesListed"] = .integer(json["differences"]?.array?.count ?? 0)
-    }
-
-    /// Null where the regions have different numbers of them.
-    private var partitionCount: JSONValue {
-        let counts = Set(self.table.members.map(\.partitions.count)).subtracting([0])
-        return counts.count == 1 ? .integer(counts.first ?? 0) : .null
+        (report.partitions, report.differingBuckets) = (count, self.comparison.differingSlices)
+        report.differencesListed = report.differences.count
     }
 
     private func partitions(in region: String) -> [KeySpan] {
         self.table.members.first { $0.region == region }?.partitions ?? []
     }
 
-    private func json(_ region: String, _ digests: [PartitionDigest]) -> JSONValue {
+    private func totals(_ region: String, _ digests: [PartitionDigest]) -> Diff.Region {
         // While a partition is succeeded, it and its heirs may both have answered.
         let spans = digests.map(\.span).sorted()
         let isWhole = KeySpan.whole.cut(at: spans.dropFirst().map(\.from)) == spans
-        let sum = { (count: (PartitionDigest) -> UInt64) -> JSONValue in
-            isWhole ? .integer(digests.reduce(0) { $0 + count($1) }) : .null
+        return Diff.Region {
+            ($0.region, $0.partitions) = (region, self.partitions(in: region).count)
+            $0.items = isWhole ? digests.map(\.items).reduce(0, +) : nil
+            $0.bytes = isWhole ? digests.map(\.bytes).reduce(0, +) : nil
         }
-        return [
-            "region": .string(region), "items": sum(\.items), "bytes": sum(\.bytes),
-            "partitions": .integer(self.partitions(in: region).count),
-        ]
     }
 
     /// Which regions, or partitions of them, could not be compared, and why.
-    private func notCompared(now: UInt64) -> [JSONValue] {
+    private func notCompared(now: UInt64) -> [Diff.Skipped] {
         guard !self.isAlone else { return [] }
-        var left: [JSONValue] = []
-        if self.isSingledOut {
-            left.append(["region": .string(self.table.members[0].region), "reason": "alone"])
+        var left: [Diff.Skipped] = []
+        func skip(
+            _ region: String,
+            _ reason: String,
+            _ fill: (inout Diff.Skipped) -> Void = { _ in }
+        ) {
+            var entry = Diff.Skipped(fill)
+            (entry.region, entry.reason) = (region, reason)
+            left.append(entry)
         }
+        if self.isSingledOut { skip(self.table.members[0].region, "alone") }
         for member in self.table.members {
             switch member.standing {
             case .present: break
-            case .joining: left.append(["region": .string(member.region), "reason": "joining"])
-            case .lost: left.append(["region": .string(member.region), "reason": "lost"])
+            case .joining: skip(member.region, "joining")
+            case .lost: skip(member.region, "lost")
             case .silent(let heardAt):
-                left.append([
-                    "region": .string(member.region), "reason": "silent",
-                    "heardMs": heardAt.map { .integer((now - min(now, $0)) / 1_000_000) } ?? .null,
-                ])
+                let silence = heardAt.map { (now - min(now, $0)) / 1_000_000 }
+                skip(member.region, "silent") { $0.heardMs = .some(silence) }
             }
         }
         for (region, digests) in zip(self.comparison.regions, self.digests) {
@@ -143,13 +128,8 @@ struct ComparedTable {
             let partitions = self.partitions(in: region).enumerated().filter { _, span in
                 !answered.contains { $0.contains(span) }
                     && self.comparison.unseen.contains { $0.shared(with: span) != nil }
-            }.map(\.offset)
-            guard !partitions.isEmpty else { continue }
-            left.append([
-                "region": .string(region), "reason": "leaderless",
-                // By the names that "atoll status" has for them.
-                "partitions": .array(partitions.map { .integer($0 + 1) }),
-            ])
+            }.map { $0.offset + 1 }
+            if !partitions.isEmpty { skip(region, "leaderless") { $0.partitions = partitions } }
         }
         return left
     }

@@ -1,12 +1,10 @@
 import ClusterProcesses
 import ClusterReports
 import CommandKit
-public import ControlServer
+public import ControlAPI
 import EventLoop
 import FaultModel
-import HTTP
 import HTTPClient
-import JSON
 import Primitives
 import Topology
 
@@ -54,7 +52,7 @@ public struct ComparisonRequest {
         self.patience = request.wait == 0 ? 0 : telemetry.arrivalTime(among: request.regions)
     }
 
-    func run() async -> ControlAnswer {
+    func run() async -> SupervisorAPI.Diff {
         let deadline = self.startedAt + (self.request.wait ?? self.patience)
         while true {
             await self.telemetry.changes.look()
@@ -68,16 +66,7 @@ public struct ComparisonRequest {
                 $0.comparison.isDecided(patience: self.patience)
             }
             let isOver = now >= deadline + (isDecided ? 0 : self.patience + Self.overtime)
-            if self.isSettled || isOver || self.cluster.isStopping {
-                if let table = self.request.table, self.running.isEmpty {
-                    return .error(
-                        404,
-                        "there is no table \(table)",
-                        hint: "atoll status lists them."
-                    )
-                }
-                return ControlAnswer(200, self.report)
-            }
+            if self.isSettled || isOver || self.cluster.isStopping { return self.report }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
     }
@@ -122,7 +111,7 @@ public struct ComparisonRequest {
         var running = running
         let regions = running.comparison.regions
         guard !regions.isEmpty else { return running }
-        let table = PercentCoding.encoded(running.table.name)
+        let table = running.table.name
         let (digests, leaders) = await self.digests(of: table, in: regions)
         running.digests = digests
         running.comparison.take(digests)
@@ -153,14 +142,11 @@ public struct ComparisonRequest {
         var digests = [[UInt64: PartitionDigest]](repeating: [:], count: regions.count)
         var leaders = [[Leader]](repeating: [], count: regions.count)
         let nodes = self.processes.nodes
-        for (node, answer) in zip(
-            nodes,
-            await self.processes.askAll("/_atoll/digest?table=\(table)")
-        ) {
+        let answers = await self.processes.poll(NodeAPI.digests, .init { $0.table = table })
+        for (node, answer) in zip(nodes, answers) {
             guard let region = regions.firstIndex(of: node.region) else { continue }
-            for entry in answer?["partitions"]?.array ?? [] {
-                guard entry["leader"]?.bool == true, let id = entry["id"]?.uint64 else { continue }
-                let digest = PartitionDigest(json: entry)
+            for entry in answer?.partitions ?? [] where entry.leader {
+                let (id, digest) = (entry.id, PartitionDigest(entry))
                 digests[region][id] = digest
                 leaders[region].append(Leader(span: digest.span, partition: id, port: node.port))
             }
@@ -184,45 +170,42 @@ public struct ComparisonRequest {
                 let leader = leaders[region].first { $0.span.from <= from && from < $0.span.to }
                 guard let leader else { return nil }
                 let end = min(leader.span.to, slice.to)
-                let page =
-                    "/_atoll/digest?table=\(table)&partition=\(leader.partition)&from=\(from)"
-                    + (end == KeySpan.whole.to ? "" : "&to=\(end)")
-                asked.append((region, end, HTTPClient.Request("GET", page, port: leader.port)))
+                let page = NodeAPI.DigestKeysRequest {
+                    ($0.table, $0.partition, $0.from) = (table, leader.partition, from)
+                    $0.to = end == KeySpan.whole.to ? nil : end
+                }
+                asked.append((region, end, NodeAPI.digestKeys.request(page, port: leader.port)))
             }
             guard !asked.isEmpty else { return keys }
             for (asked, result) in zip(asked, await self.cluster.http.gather(asked.map(\.request)))
             {
-                guard let json = result.okJSON, keys[asked.region].count < Self.keysMax else {
-                    return nil
-                }
-                keys[asked.region] += json.list("keys").compactMap(KeyState.init(json:))
-                next[asked.region] = json["next"]?.string ?? asked.end
+                guard let page = NodeAPI.digestKeys.response(result),
+                    keys[asked.region].count < Self.keysMax
+                else { return nil }
+                keys[asked.region] += page.keys.map { KeyState($0) }
+                next[asked.region] = page.next ?? asked.end
             }
         }
     }
 
-    private var report: JSONValue {
-        let now = self.cluster.loop.now
-        let missing = self.missing
-        let results = self.running.map { $0.result(patience: self.patience) }
-        var result = results.max() ?? .equal
-        if let wait = self.request.wait, wait > 0, !missing.isEmpty {
-            result = max(result, .undecided)
-        }
-        return [
-            "result": .string(result.word), "equal": .bool(result == .equal),
-            "asOfNs": .integer(self.askedAt),
-            "waitedMs": .integer((now - self.startedAt) / 1_000_000),
-            "backlogChanges": .integer(missing.reduce(0) { $0 + $1.missing }),
-            "drained": .bool(missing.isEmpty), "missing": .array(missing.map(\.json)),
-            "stranded": self.telemetry.stranded(),
-            "tables": .array(self.running.map { $0.json(patience: self.patience, now: now) }),
-        ]
+    private var report: SupervisorAPI.Diff {
+        let (now, missing) = (self.cluster.loop.now, self.missing)
+        var report = SupervisorAPI.Diff()
+        report.tables = self.running.map { $0.report(patience: self.patience, now: now) }
+        let results = report.tables.map(\.result)
+        let isPending = (self.request.wait ?? 0) > 0 && !missing.isEmpty
+        if isPending || results.contains(.undecided) { report.result = .undecided }
+        if results.contains(.different) { report.result = .different }
+        (report.equal, report.drained) = (report.result == .equal, missing.isEmpty)
+        (report.asOfNs, report.waitedMs) = (self.askedAt, (now - self.startedAt) / 1_000_000)
+        report.backlogChanges = missing.reduce(0) { $0 + $1.missing }
+        (report.missing, report.stranded) = (missing.map(\.message), self.telemetry.stranded())
+        return report
     }
 }
 
 extension Telemetry {
-    public func compare(_ request: ComparisonRequest) async -> ControlAnswer {
+    public func compare(_ request: ComparisonRequest) async -> SupervisorAPI.Diff {
         await Comparison(request, of: self).run()
     }
 

@@ -1,4 +1,5 @@
-public import JSON
+import ControlAPI
+import JSON
 
 /// The version of a key in one region, a deletion included.
 public struct KeyState: Equatable, Sendable {
@@ -32,14 +33,12 @@ public struct KeyState: Equatable, Sendable {
         self.isDeleted = isDeleted
     }
 
-    public init?(json: JSONValue) {
-        guard let key = json["key"], let time = json["time"]?.uint64, let rank = json["rank"]?.int
-        else { return nil }
+    init(_ entry: NodeAPI.DigestKeys.Key) {
         self.init(
-            key: String(decoding: key.serialized(), as: UTF8.self),
-            stamp: Stamp(time: time, rank: rank, region: json["region"]?.string ?? "?"),
-            hash: json["hash"]?.string ?? "",
-            isDeleted: json["deleted"]?.bool ?? false
+            key: String(decoding: entry.key.serialized(), as: UTF8.self),
+            stamp: Stamp(time: entry.time, rank: Int(entry.rank), region: entry.region),
+            hash: entry.hash,
+            isDeleted: entry.deleted
         )
     }
 
@@ -94,19 +93,15 @@ public struct KeyDifference: Equatable, Sendable {
         }
     }
 
-    public var json: JSONValue {
-        [
-            "key": (try? JSONValue(parsing: Array(self.key.utf8))) ?? .string(self.key),
-            "regions": .array(
-                self.states.map { region, state in
-                    let stamp = state.map { "\($0.stamp.time).\($0.stamp.region)" }
-                    return [
-                        "region": .string(region), "stamp": stamp.map { .string($0) } ?? .null,
-                        "deleted": .bool(state?.isDeleted ?? false),
-                        "hash": state?.isDeleted == false ? .string(state?.hash ?? "") : .null,
-                    ]
-                }
-            ),
-        ]
+    var message: SupervisorAPI.Diff.Difference {
+        let key = (try? JSONValue(parsing: Array(self.key.utf8))) ?? .string(self.key)
+        let versions = self.states.map { region, state in
+            var version = SupervisorAPI.Diff.Version { $0.region = region }
+            guard let state else { return version }
+            version.stamp = "\(state.stamp.time).\(state.stamp.region)"
+            (version.deleted, version.hash) = (state.isDeleted, state.isDeleted ? nil : state.hash)
+            return version
+        }
+        return .init { ($0.key, $0.regions) = (key, versions) }
     }
 }

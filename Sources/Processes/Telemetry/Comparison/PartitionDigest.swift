@@ -1,6 +1,5 @@
 public import ClusterReports
-import CommandKit
-import JSON
+import ControlAPI
 
 /// One partition of a table as its leader in one region digests it.
 public struct PartitionDigest: Equatable, Sendable {
@@ -24,13 +23,13 @@ public struct PartitionDigest: Equatable, Sendable {
         self.bytes = bytes
     }
 
-    init(json: JSONValue) {
+    init(_ entry: NodeAPI.Digests.Partition) {
         self.init(
-            KeySpan(json: json),
-            cuts: json.texts("cuts"),
-            sums: json.texts("buckets").compactMap { UInt64($0, radix: 16) },
-            items: json["items"]?.uint64 ?? 0,
-            bytes: json["bytes"]?.uint64 ?? 0
+            KeySpan(from: entry.from, to: entry.to),
+            cuts: entry.cuts,
+            sums: entry.buckets.compactMap { UInt64($0, radix: 16) },
+            items: entry.items,
+            bytes: entry.bytes
         )
     }
 }

@@ -1,5 +1,5 @@
 public import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What the regions' ledgers hold together: reads them on, and keeps the numbers on disk, so that a
 /// conflict has one name for as long as it is known.
@@ -21,31 +21,31 @@ public import JSON
     }
 
     /// The latest writes that lost and how many there are; without the regions that do not answer.
-    public func latest(max limit: Int) async -> JSONValue {
+    public func latest(max limit: Int) async -> SupervisorAPI.Conflicts {
         var reading = await self.refreshed()
         let (entries, total) = reading.index.latest(max: limit) { reading.ledgers[$0] != nil }
         let stories = await self.stories(of: entries, &reading)
-        return [
-            "conflicts": .array(stories), "total": .integer(total),
-            "forgotten": .bool(reading.hasForgotten),
-            "silent": .array(reading.silent.sorted().map { .string($0) }),
-        ]
+        return SupervisorAPI.Conflicts {
+            ($0.conflicts, $0.total) = (stories, total)
+            ($0.forgotten, $0.silent) = (reading.hasForgotten, reading.silent.sorted())
+        }
     }
 
-    public enum Finding {
-        case story(JSONValue)
-        /// Only these regions have it on record, and their ledgers cannot be read now.
-        case untold([String])
-        case unknown
-    }
-
-    /// All of one conflict.
-    public func one(_ number: Int) async -> Finding {
+    /// Returns the conflict with an ID such as `c12`.
+    public func one(_ id: String) async throws(APIError) -> SupervisorAPI.Conflict {
+        let number = id.hasPrefix("c") ? Int(id.dropFirst()) : nil
         var reading = await self.refreshed()
-        let entry = reading.index.entry(number) { reading.ledgers[$0] != nil }
-        guard let entry else { return .unknown }
-        if let story = await self.stories(of: [entry], &reading).first { return .story(story) }
-        return .untold(entry.regions)
+        let entry = reading.index.entry(number ?? 0) { reading.ledgers[$0] != nil }
+        guard let entry else {
+            throw APIError(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
+        }
+        if let story = await self.stories(of: [entry], &reading).first { return story }
+        throw APIError(
+            409,
+            "\(id) is recorded only in \(entry.regions.joined(separator: ", ")), where its "
+                + "partition is unavailable",
+            hint: "Try again when \"atoll status\" shows a leader there."
+        )
     }
 
     // MARK: Reading
@@ -103,7 +103,7 @@ public import JSON
     ) async -> Set<ConflictIndex.Ledger> {
         var unread: Set<ConflictIndex.Ledger> = []
         for (ledger, lead) in ledgers {
-            var after = max(index.read(ledger), lead.conflicts - lead.conflictsKept)
+            var after = max(index.read(ledger), lead.conflictsDiscarded)
             while after < lead.conflicts {
                 guard let page = await self.nodes.page(lead.node, ledger.partition, after) else {
                     unread.insert(ledger)
@@ -126,8 +126,8 @@ public import JSON
     private func stories(
         of entries: [ConflictIndex.Entry],
         _ reading: inout Reading
-    ) async -> [JSONValue] {
-        var stories: [Int: JSONValue] = [:]
+    ) async -> [SupervisorAPI.Conflict] {
+        var stories: [Int: SupervisorAPI.Conflict] = [:]
         var asked: Set<Int> = []
         while true {
             var wanted: [ConflictIndex.Ledger: [UInt64: ConflictIndex.Entry]] = [:]
@@ -151,20 +151,18 @@ public import JSON
         of entries: [UInt64: ConflictIndex.Entry],
         in ledger: ConflictIndex.Ledger,
         _ lead: NodeVoice.Lead
-    ) async -> ([Int: JSONValue], isWhole: Bool) {
-        var stories: [Int: JSONValue] = [:]
+    ) async -> ([Int: SupervisorAPI.Conflict], isWhole: Bool) {
+        var stories: [Int: SupervisorAPI.Conflict] = [:]
         var numbers = Set(entries.keys)
         while let first = numbers.min() {
             guard let page = await self.nodes.page(lead.node, ledger.partition, first - 1) else {
                 return (stories, isWhole: false)
             }
-            for json in page {
-                guard let number = json["number"]?.uint64, let entry = entries[number] else {
-                    continue
-                }
-                stories[entry.number] = ConflictStory.json(entry, json, self.clocks.log)
+            for record in page {
+                guard let entry = entries[record.number] else { continue }
+                stories[entry.number] = ConflictStory.report(entry, record, self.clocks.log)
             }
-            let last = max(first, page.last?["number"]?.uint64 ?? first)
+            let last = max(first, page.last?.number ?? first)
             numbers = numbers.filter { $0 > last }
         }
         return (stories, isWhole: true)
@@ -206,7 +204,7 @@ extension ChangeCensus {
 
     /// Whether a ledger was full and dropped its oldest entries.
     var hasForgottenConflicts: Bool {
-        self.ledgers.values.contains { $0.conflicts > $0.conflictsKept }
+        self.ledgers.values.contains { $0.conflictsDiscarded > 0 }
     }
 
     /// Tells whether a ledger still has an entry, as far as anybody can say.
@@ -218,7 +216,7 @@ extension ChangeCensus {
         }
         return { ledger, number in
             guard existing[ledger.region]?.contains(ledger.partition) ?? true else { return false }
-            return leads[ledger].map { number > $0.conflicts - $0.conflictsKept } ?? true
+            return leads[ledger].map { number > $0.conflictsDiscarded } ?? true
         }
     }
 }

@@ -1,4 +1,5 @@
-public import JSON
+public import ControlAPI
+import JSON
 import Primitives
 
 /// Numbers every write that lost to another region's write, once and for good.
@@ -38,9 +39,8 @@ public struct ConflictIndex: Sendable {
         var time: UInt64
         var region: String
 
-        init(_ side: JSONValue?) {
-            self.time = side?["time"]?.string.flatMap { UInt64($0) } ?? 0
-            self.region = side?["region"]?.string ?? ""
+        init(_ side: NodeAPI.Conflict.Write) {
+            (self.time, self.region) = (UInt64(side.time) ?? 0, side.region)
         }
 
         static func < (lhs: Self, rhs: Self) -> Bool {
@@ -63,17 +63,18 @@ public struct ConflictIndex: Sendable {
         var winnerLead: Int?
         var loserLead: Int?
 
-        init(_ conflict: JSONValue, place: UInt64) {
-            let loser = conflict["loser"]
-            let parts = [conflict["table"], conflict["key"], loser?["time"], loser?["region"]]
-            self.loser = XXHash64.hash(JSONValue.array(parts.map { $0 ?? .null }).serialized())
-            self.place = place
-            self.at = conflict["decidedAtNs"]?.uint64 ?? 0
-            self.winner = Stamp(conflict["winner"])
-            self.transaction =
-                loser?["transaction"]?["id"]?.string.map { XXHash64.hash(Array($0.utf8)) } ?? 0
-            self.winnerLead = conflict["winner"]?["leadNs"]?.int
-            self.loserLead = loser?["leadNs"]?.int
+        init(_ conflict: NodeAPI.Conflict) {
+            let loser = conflict.loser
+            // The hash is stored on disk, so its input must not change.
+            let identity: JSONValue = [
+                .string(conflict.table), conflict.key, .string(loser.time), .string(loser.region),
+            ]
+            self.loser = XXHash64.hash(identity.serialized())
+            (self.place, self.at) = (conflict.number, conflict.decidedAtNs)
+            self.winner = Stamp(conflict.winner)
+            self.transaction = loser.transaction.map { XXHash64.hash(Array($0.id.utf8)) } ?? 0
+            self.winnerLead = conflict.winner.leadNs.map { Int($0) }
+            self.loserLead = loser.leadNs.map { Int($0) }
         }
     }
 
@@ -100,13 +101,10 @@ public struct ConflictIndex: Sendable {
     public func read(_ ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
 
     /// Takes the next entries of a ledger; they have numbers after ``settle(keeping:)``.
-    public mutating func take(_ conflicts: [JSONValue], of ledger: Ledger) {
-        for conflict in conflicts {
-            guard let place = conflict["number"]?.uint64, place > self.read(ledger) else {
-                continue
-            }
-            self.read[ledger] = place
-            self.decisions[ledger, default: []].append(Decision(conflict, place: place))
+    public mutating func take(_ conflicts: [NodeAPI.Conflict], of ledger: Ledger) {
+        for conflict in conflicts where conflict.number > self.read(ledger) {
+            self.read[ledger] = conflict.number
+            self.decisions[ledger, default: []].append(Decision(conflict))
         }
     }
 

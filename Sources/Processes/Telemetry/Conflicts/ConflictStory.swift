@@ -1,46 +1,48 @@
-public import JSON
+public import ControlAPI
+import JSON
 
 /// Tells what one conflict was about, from what a ledger says of it.
 public enum ConflictStory {
+    public typealias Conflict = SupervisorAPI.Conflict
+
     /// `clocks` are those that were off, as far as anybody knows.
-    public static func json(
+    public static func report(
         _ entry: ConflictIndex.Entry,
-        _ ledger: JSONValue,
+        _ record: NodeAPI.Conflict,
         _ clocks: ClockLog
-    ) -> JSONValue {
-        var winner = ledger["winner"] ?? .null
-        var loser = ledger["loser"] ?? .null
-        winner["leadNs"] = entry.winnerLead.map { .integer($0) } ?? .null
-        loser["leadNs"] = entry.loserLead.map { .integer($0) } ?? .null
-        if entry.lostTogether > 0 { loser["transaction"]?["lost"] = .integer(entry.lostTogether) }
-        let times = [winner, loser].map { $0["time"]?.string.flatMap { UInt64($0) } ?? 0 }
-        let margin = times[0] - min(times[0], times[1])
-        let clock = Self.wrongClock(
-            Side(region: winner["region"]?.string ?? "?", time: times[0], lead: entry.winnerLead),
-            Side(region: loser["region"]?.string ?? "?", time: times[1], lead: entry.loserLead),
-            isInversion: ledger["relation"]?.string == "skew-inversion",
-            clocks
-        )
-        return [
-            "id": .string("c\(entry.number)"), "table": ledger["table"] ?? .null,
-            "key": ledger["key"] ?? .null, "relation": ledger["relation"] ?? .null,
-            "decidedAtNs": .integer(entry.decidedAt),
-            "decidedIn": .array(entry.regions.map { .string($0) }),
-            "marginNs": .integer(margin), "winner": winner, "loser": loser,
-            "differences": .array(Self.differences(winner["item"], loser["item"])),
-            "loserKind": loser["kind"] ?? .null, "loserItem": loser["item"] ?? .null,
-            "wrongClock": clock ?? .null,
-        ]
+    ) -> Conflict {
+        var (winner, loser) = (record.winner, record.loser)
+        winner.leadNs = entry.winnerLead.map { Int64($0) }
+        loser.leadNs = entry.loserLead.map { Int64($0) }
+        if entry.lostTogether > 0 { loser.transaction?.lost = entry.lostTogether }
+        let times = [winner, loser].map { UInt64($0.time) ?? 0 }
+        return Conflict {
+            ($0.id, $0.table, $0.key) = ("c\(entry.number)", record.table, record.key)
+            ($0.relation, $0.winner, $0.loser) = (record.relation, winner, loser)
+            ($0.decidedAtNs, $0.decidedIn) = (entry.decidedAt, entry.regions)
+            $0.marginNs = times[0] - min(times[0], times[1])
+            $0.differences = Self.differences(winner.item, loser.item)
+            ($0.loserKind, $0.loserItem) = (loser.kind, loser.item)
+            $0.wrongClock = Self.wrongClock(
+                Side(region: winner.region, time: times[0], lead: entry.winnerLead),
+                Side(region: loser.region, time: times[1], lead: entry.loserLead),
+                isInversion: record.relation == "skew-inversion",
+                clocks
+            )
+        }
     }
 
     /// The attributes that are not the same in both items, in the order of the loser's.
-    private static func differences(_ won: JSONValue?, _ lost: JSONValue?) -> [JSONValue] {
+    private static func differences(_ won: JSONValue?, _ lost: JSONValue?) -> [Conflict.Difference]
+    {
         let names = (lost?.members ?? []).map(\.name)
         let more = (won?.members ?? []).map(\.name).filter { !names.contains($0) }
         return (names + more).compactMap { name in
             let (kept, gone) = (won?[name], lost?[name])
             guard kept != gone else { return nil }
-            return ["attribute": .string(name), "won": kept ?? .null, "lost": gone ?? .null]
+            return Conflict.Difference {
+                ($0.attribute, $0.won, $0.lost) = (name, kept ?? .null, gone ?? .null)
+            }
         }
     }
 
@@ -64,7 +66,7 @@ public enum ConflictStory {
         _ loser: Side,
         isInversion: Bool,
         _ clocks: ClockLog
-    ) -> JSONValue? {
+    ) -> Conflict.WrongClock? {
         // What both are ahead, the machine's own clock may have been set back since.
         let isShared =
             if let won = winner.lead, let lost = loser.lead {
@@ -76,10 +78,8 @@ public enum ConflictStory {
         for side in worst {
             guard let lead = side.lead, lead.magnitude >= self.noiseNanoseconds else { continue }
             let culprit = clocks.culprit(stamp: side.time, of: side.region, lead: lead)
-            if let culprit { return self.json(culprit) }
-            if lead > 0, !isShared {
-                return ["region": .null, "nodes": [], "leadNs": .integer(lead), "isLeast": false]
-            }
+            if let culprit { return self.clock(of: culprit) }
+            if lead > 0, !isShared { return Conflict.WrongClock { $0.leadNs = lead } }
         }
         return isInversion ? self.fastWinner(winner, loser, clocks) : nil
     }
@@ -91,24 +91,19 @@ public enum ConflictStory {
         _ winner: Side,
         _ loser: Side,
         _ clocks: ClockLog
-    ) -> JSONValue? {
+    ) -> Conflict.WrongClock? {
         guard winner.lead == nil, let lost = loser.lead, lost.magnitude < self.noiseNanoseconds
         else { return nil }
         let lead = Int(winner.time - min(winner.time, loser.time)) + lost
         guard lead >= self.noiseNanoseconds else { return nil }
         let culprit = clocks.culprit(stamp: winner.time, of: winner.region, lead: lead)
-        if let culprit, culprit.region == winner.region { return self.json(culprit) }
-        return [
-            "region": .string(winner.region), "nodes": [], "leadNs": .integer(lead),
-            "isLeast": true,
-        ]
+        if let culprit, culprit.region == winner.region { return self.clock(of: culprit) }
+        return Conflict.WrongClock {
+            ($0.region, $0.leadNs, $0.isLeast) = (winner.region, lead, true)
+        }
     }
 
-    private static func json(_ culprit: ClockLog.Culprit) -> JSONValue {
-        [
-            "region": .string(culprit.region),
-            "nodes": .array(culprit.nodes.map { .string($0) }),
-            "leadNs": .integer(culprit.error), "isLeast": false,
-        ]
+    private static func clock(of culprit: ClockLog.Culprit) -> Conflict.WrongClock {
+        .init { ($0.region, $0.nodes, $0.leadNs) = (culprit.region, culprit.nodes, culprit.error) }
     }
 }

@@ -1,7 +1,7 @@
 import ClusterProcesses
 import CommandKit
+public import ControlAPI
 import HTTPClient
-public import JSON
 
 /// How the nodes are asked for the ledgers of conflicts.
 public struct LedgerNodes {
@@ -10,11 +10,11 @@ public struct LedgerNodes {
     /// What a node tells of a partition behind a number: its next entries, or nil when it answers
     /// with none.
     public var page:
-        @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [JSONValue]?
+        @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [NodeAPI.Conflict]?
 
     public init(
         look: @escaping @MainLoop () async -> ChangeCensus,
-        page: @escaping @MainLoop (Int, UInt64, UInt64) async -> [JSONValue]?
+        page: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.Conflict]?
     ) {
         self.look = look
         self.page = page
@@ -29,10 +29,9 @@ extension LedgerNodes {
             return changes.census
         }
         self.page = { node, partition, after in
-            let page = "/_atoll/conflicts?partition=\(partition)&after=\(after)"
-            let request = HTTPClient.Request("GET", page, port: changes.nodes[node].port)
-            let entries = await http.send(request).okJSON?.list("conflicts") ?? []
-            return entries.isEmpty ? nil : entries
+            let request = NodeAPI.ConflictsRequest { ($0.partition, $0.after) = (partition, after) }
+            let page = await http.call(NodeAPI.conflicts, request, port: changes.nodes[node].port)
+            return page.flatMap { $0.conflicts.isEmpty ? nil : $0.conflicts }
         }
     }
 }

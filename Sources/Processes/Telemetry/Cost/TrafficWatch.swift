@@ -1,7 +1,7 @@
 import ClusterProcesses
 import ClusterReports
 public import CommandKit
-public import ControlServer
+public import ControlAPI
 import EventLoop
 public import JSON
 import Pricing
@@ -84,23 +84,22 @@ import Primitives
     }
 
     /// - Parameters:
-    ///   - request: `lastMs` says for how long back; with `idle` the time before the first and
-    ///     after the last request counts too.
+    ///   - request: the period to cover.
     ///   - regions: those of the cluster.
     ///   - partitions: as `GET /v1/partitions` lists them.
     /// - Returns: an `Observation`.
     func observation(
-        _ request: ControlRequest,
+        _ request: SupervisorAPI.TrafficRequest,
         regions: [String],
-        partitions: () async -> JSONValue
+        partitions: () async -> [SupervisorAPI.Partitions.Table]
     ) async -> JSONValue {
-        let last = request.value("lastMs").flatMap { UInt64($0) }.map { Double($0) / 1e3 }
+        let last = request.lastMs.map { Double($0) / 1e3 }
         let wanted = max(0, self.now - (last ?? .infinity))
         let caches = await self.caches.count()
         await self.usage.collect(withKeys: false)
         let since = max(wanted, self.scale.since)
         // A moment without requests says nothing of a month.
-        let countsIdle = request.value("idle") != nil && self.roundAt - since >= 1
+        let countsIdle = request.idle != nil && self.roundAt - since >= 1
         let busy = self.log.busyTime(since: since) ?? since..<since
         let time = countsIdle ? since..<self.roundAt : busy
         let sizes = Self.sizes(await partitions())
@@ -141,18 +140,18 @@ import Primitives
     }
 
     /// Of those whose partitions all have leaders that tell.
-    private static func sizes(_ partitions: JSONValue) -> [Resource.Name: Resource.Size] {
+    private static func sizes(_ tables: [SupervisorAPI.Partitions.Table]) -> [Resource.Name:
+        Resource.Size]
+    {
         var sizes: [Resource.Name: Resource.Size] = [:]
-        for table in partitions.list("tables") {
-            let parts = table.list("partitions")
-            let bytes = parts.compactMap { $0["bytes"]?.uint64 }
-            guard let subject = UsageSubject(table, in: table["region"]?.string ?? ""),
-                bytes.count == parts.count
-            else { continue }
-            sizes[Resource.Name(subject)] = Resource.Size(
-                bytes: bytes.reduce(0) { $0 + Double($1) },
-                items: parts.reduce(0) { $0 + Double($1.count("items")) }
-            )
+        for table in tables {
+            let (parts, bytes) = (table.partitions, table.partitions.compactMap(\.bytes))
+            guard bytes.count == parts.count else { continue }
+            sizes[Resource.Name(table: table.table, region: table.region, index: table.index)] =
+                Resource.Size(
+                    bytes: bytes.reduce(0) { $0 + Double($1) },
+                    items: parts.reduce(0) { $0 + Double($1.items ?? 0) }
+                )
         }
         return sizes
     }
@@ -188,10 +187,10 @@ extension Resource {
 }
 
 extension Telemetry {
-    public func traffic(_ request: ControlRequest) async -> JSONValue {
+    public func traffic(_ request: SupervisorAPI.TrafficRequest) async -> JSONValue {
         await self.trafficWatch.observation(
             request,
             regions: self.cluster.regionNames
-        ) { await self.partitions.list(table: nil, region: nil).body }
+        ) { (try? await self.partitions.list(table: nil, region: nil).tables) ?? [] }
     }
 }

@@ -1,142 +1,128 @@
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// How one region has cut its tables, and how the partitions stand, by what its nodes say.
 ///
 /// The latest catalog tells which partitions there are, their leaders how large they are, and all
 /// replicas together how hot: eventually consistent reads are answered by any.
 public struct PartitionCensus: Sendable {
-    private struct Replica {
-        var node: String
-        var json: JSONValue
-    }
+    public typealias Report = NodeAPI.Partitions
+    public typealias Listing = SupervisorAPI.Partitions
 
     public let region: String
     /// What the node with the latest catalog answered; nil when no node did.
-    public let latest: JSONValue?
-    private var replicas: [UInt64: [Replica]] = [:]
+    public let latest: Report?
+    private var replicas: [UInt64: [(node: String, report: Report.Replica)]] = [:]
     /// By partition, what the leader of the catalog says of it while it is hot.
-    private var hot: [UInt64: JSONValue] = [:]
+    private var hot: [UInt64: Report.Partition] = [:]
     /// The nodes that have measured for a whole period.
     private var measuring: Set<String> = []
 
     private static let keysMax = 5
 
-    public init(region: String, _ answers: [(node: String, answer: JSONValue)]) {
+    public init(region: String, _ answers: [(node: String, answer: Report)]) {
         self.region = region
-        self.latest = answers.map(\.answer).max {
-            $0["catalogVersion"]?.uint64 ?? 0 < $1["catalogVersion"]?.uint64 ?? 0
-        }
+        self.latest = answers.map(\.answer).max { $0.catalogVersion < $1.catalogVersion }
         for (node, answer) in answers {
-            if answer["periodNs"]?.uint64 != nil { self.measuring.insert(node) }
-            for table in answer.list("tables") {
-                for replica in table.list("replicas") {
-                    let id = replica["id"]?.uint64 ?? 0
-                    self.replicas[id, default: []].append(Replica(node: node, json: replica))
+            if answer.periodNs != nil { self.measuring.insert(node) }
+            for table in answer.tables {
+                for replica in table.replicas {
+                    self.replicas[replica.id, default: []].append((node, replica))
                 }
-                for partition in table.list("partitions") where partition["hotForNs"] != nil {
-                    self.hot[partition["id"]?.uint64 ?? 0] = partition
+                for partition in table.partitions where partition.hotForNs != nil {
+                    self.hot[partition.id] = partition
                 }
             }
         }
     }
 
     /// Tables and global indexes, as the latest catalog has them.
-    public var tables: [JSONValue] { self.latest?.list("tables") ?? [] }
+    public var tables: [Report.Table] { self.latest?.tables ?? [] }
 
-    /// Who leads a partition and what it says; of two the later.
-    public func lead(of partition: JSONValue?) -> (node: String, json: JSONValue)? {
-        (self.replicas[partition?.uint64 ?? 0] ?? []).compactMap { replica in
-            replica.json["lead"].flatMap { $0 == .null ? nil : (node: replica.node, json: $0) }
-        }.max { $0.json["term"]?.uint64 ?? 0 < $1.json["term"]?.uint64 ?? 0 }
+    /// Returns the partition's leader with the highest term, and its report.
+    public func lead(of partition: UInt64) -> (node: String, report: Report.Lead)? {
+        (self.replicas[partition] ?? [])
+            .compactMap { node, replica in replica.lead.map { (node: node, report: $0) } }
+            .max { $0.report.term < $1.report.term }
     }
 
     /// One entry for each table and global index.
-    public var json: [JSONValue] {
+    public var listing: [Listing.Table] {
         self.tables.map { table in
-            [
-                "region": .string(self.region), "table": table["table"] ?? .null,
-                "index": table["index"] ?? .null, "bornWith": table["bornWith"] ?? .null,
-                "partitions": .array(table.list("partitions").enumerated().map(self.serving)),
-                "underWay": .array(table.list("underWay").map(self.underWay)),
-                "retired": .array(table.list("retired").map(self.retired)),
-                "history": table["history"] ?? [],
-            ]
+            Listing.Table {
+                ($0.region, $0.table, $0.index) = (self.region, table.table, table.index)
+                ($0.bornWith, $0.history) = (table.bornWith, table.history)
+                $0.partitions = table.partitions.enumerated().map(self.serving)
+                $0.underWay = table.underWay.map(self.underWay)
+                $0.retired = table.retired.map(self.retired)
+            }
         }
     }
 
-    private func serving(_ position: Int, _ partition: JSONValue) -> JSONValue {
-        let id = partition["id"]?.uint64 ?? 0
-        let (lead, hot) = (self.lead(of: partition["id"]), self.hot[id])
-        let replicas = (self.replicas[id] ?? []).map(\.json)
-        let heard = partition.texts("nodes").map(self.measuring.contains)
-        var json = partition
-        json["place"] = .integer(position + 1)
-        json["leader"] = lead.map { .string($0.node) } ?? .null
-        json["items"] = lead?.json["items"] ?? .null
-        json["bytes"] = lead?.json["bytes"] ?? .null
-        for (name, told) in [("readUnits", "reads"), ("writeUnits", "writes")] {
-            let sum = Self.units(replicas.reduce(0) { $0 + ($1[told]?.uint64 ?? 0) })
-            let rate: Measured =
-                !heard.contains(false)
+    private func serving(_ position: Int, _ partition: Report.Partition) -> Listing.Partition {
+        let (lead, hot) = (self.lead(of: partition.id), self.hot[partition.id])
+        let replicas = (self.replicas[partition.id] ?? []).map(\.report)
+        let heard = partition.nodes.map(self.measuring.contains)
+        func rate(_ count: (Report.Replica) -> UInt64?) -> Measured {
+            let sum = Self.units(replicas.compactMap(count).reduce(0, +))
+            return !heard.contains(false)
                 ? .exact(sum) : heard.contains(true) ? .atLeast(sum) : .unknown
-            for member in rate.members(name) { json[member.name] = member.value }
         }
-        let isLarge = json["bytes"]?.uint64 ?? 0 > self.latest?["limits"]?["bytes"]?.uint64 ?? .max
-        json["hotForNs"] = hot?["hotForNs"] ?? .null
-        json["obstacle"] =
-            (hot?["obstacle"]?.string ?? (isLarge ? lead?.json["obstacle"]?.string : nil))
-            .map { .string($0) } ?? .null
-        json["hottestKeys"] = .array(Self.hottest(replicas, isWhole: !heard.contains(false)))
-        return json
+        let isLarge = lead?.report.bytes ?? 0 > self.latest?.limits.bytes ?? .max
+        return Listing.Partition {
+            ($0.from, $0.to, $0.id) = (partition.from, partition.to, partition.id)
+            ($0.fromKey, $0.toKey) = (partition.fromKey, partition.toKey)
+            ($0.nodes, $0.place, $0.leader) = (partition.nodes, position + 1, lead?.node)
+            ($0.items, $0.bytes) = (lead?.report.items, lead?.report.bytes)
+            ($0.readUnits, $0.readUnitsMin, $0.readUnitsMax) = rate(\.reads).bounds
+            ($0.writeUnits, $0.writeUnitsMin, $0.writeUnitsMax) = rate(\.writes).bounds
+            $0.hotForNs = hot?.hotForNs
+            if isLarge { $0.obstacle = lead?.report.obstacle }
+            if case let obstacle?? = hot?.obstacle { $0.obstacle = obstacle }
+            $0.hottestKeys = Self.hottest(replicas, isWhole: !heard.contains(false))
+        }
     }
 
     /// Whole units of thousandths; the least traffic is not shown as none.
     private static func units(_ thousandths: UInt64) -> UInt64 { (thousandths + 999) / 1_000 }
 
-    /// The sketches of all replicas as one: where a key has no counter, it took nothing at least
-    /// and what any key without one can have taken at most.
-    private static func hottest(_ replicas: [JSONValue], isWhole: Bool) -> [JSONValue] {
-        let others = replicas.reduce(0) { $0 + ($1["othersMax"]?.uint64 ?? 0) }
+    /// Merges the sketches of all replicas.
+    ///
+    /// A key without a counter in a sketch took between zero and that sketch's `othersMax`.
+    private static func hottest(_ replicas: [Report.Replica], isWhole: Bool) -> [Listing.HotKey] {
+        let others = replicas.compactMap(\.othersMax).reduce(0, +)
         var keys: [String: (least: UInt64, most: UInt64)] = [:]
         for replica in replicas {
-            let own = replica["othersMax"]?.uint64 ?? 0
-            for counter in replica.list("keys") {
-                let key = counter["key"]?.string ?? ""
-                let known = keys[key] ?? (0, others)
-                keys[key] = (
-                    known.least + (counter["least"]?.uint64 ?? 0),
-                    known.most + max(own, counter["most"]?.uint64 ?? 0) - own
-                )
+            let own = replica.othersMax ?? 0
+            for counter in replica.keys ?? [] {
+                let (least, most) = keys[counter.key] ?? (0, others)
+                keys[counter.key] = (least + counter.least, most + max(own, counter.most) - own)
             }
         }
         let sorted = keys.sorted { ($1.value.least, $0.key) < ($0.value.least, $1.key) }
         return sorted.prefix(Self.keysMax).map { key, rate in
-            [
-                "key": .string(key), "unitsMin": .integer(rate.least / 1_000),
-                "unitsMax": isWhole ? .integer(Self.units(rate.most)) : .null,
-            ]
+            Listing.HotKey {
+                ($0.key, $0.unitsMin) = (key, rate.least / 1_000)
+                $0.unitsMax = isWhole ? Self.units(rate.most) : nil
+            }
         }
     }
 
-    private func underWay(_ succession: JSONValue) -> JSONValue {
-        var json = succession
-        for (name, groups) in [("bytes", "parents"), ("bytesCopied", "heirs")] {
-            let all = succession.list(groups).map { self.lead(of: $0)?.json["bytes"]?.uint64 }
-            json[name] = all.contains(nil) ? .null : .integer(all.reduce(0) { $0 + ($1 ?? 0) })
+    private func underWay(_ succession: NodeAPI.Succession) -> Listing.UnderWay {
+        func bytes(_ partitions: [UInt64]) -> UInt64? {
+            let known = partitions.compactMap { self.lead(of: $0)?.report.bytes }
+            return known.count == partitions.count ? known.reduce(0, +) : nil
         }
-        return json
+        let sizes = (bytes(succession.parents), bytes(succession.heirs))
+        return .init(succession, Listing.Progress { ($0.bytes, $0.bytesCopied) = sizes })
     }
 
-    private func retired(_ partition: JSONValue) -> JSONValue {
-        let lead = self.lead(of: partition["id"])
-        var waits = partition.texts("waitsFor")
-        if lead == nil { waits.append("a leader") }
-        if lead?.json["hasShards"] == true { waits.append("the end of its shards") }
-        if lead?.json["hasConflicts"] == true { waits.append("the end of its conflicts") }
-        var json = partition
-        json["leader"] = lead.map { .string($0.node) } ?? .null
-        json["waitsFor"] = .array(waits.map { .string($0) })
-        return json
+    private func retired(_ partition: Report.Retired) -> Listing.Retired {
+        let lead = self.lead(of: partition.id)
+        var entry = partition
+        if lead == nil { entry.waitsFor.append("a leader") }
+        if lead?.report.hasShards == true { entry.waitsFor.append("the end of its shards") }
+        if lead?.report.hasConflicts == true { entry.waitsFor.append("the end of its conflicts") }
+        return .init(entry, Listing.Leader { $0.leader = lead?.node })
     }
 }

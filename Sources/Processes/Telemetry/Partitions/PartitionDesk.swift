@@ -1,10 +1,9 @@
 public import ClusterProcesses
 public import CommandKit
-public import ControlServer
+public import ControlAPI
 import EventLoop
-import HTTP
 import HTTPClient
-public import JSON
+import JSON
 
 /// What the control API does for `atoll partitions`.
 @MainLoop public struct PartitionDesk {
@@ -15,45 +14,44 @@ public import JSON
     private static let patience: UInt64 = 15_000_000_000
 
     /// `GET /v1/partitions`.
-    public func list(table: String?, region: String?) async -> ControlAnswer {
-        if let region, let error = self.cluster.unknown([region]) { return error }
+    public func list(table: String?, region: String?) async throws(APIError)
+        -> SupervisorAPI.Partitions
+    {
+        if let region { try self.cluster.check(regions: [region]) }
         let regions = await self.look(table: table, region: region)
         let silent = regions.filter { $0.latest == nil }.map(\.region)
-        let tables = regions.flatMap(\.json)
-        if let table, tables.isEmpty, silent.isEmpty { return Self.missing(table, region) }
+        let tables = regions.flatMap(\.listing)
+        if let table, tables.isEmpty, silent.isEmpty { throw Self.missing(table, region) }
         let latest = regions.compactMap(\.latest).first
-        return ControlAnswer(
-            200,
-            [
-                "tables": .array(tables), "silent": .array(silent.map { .string($0) }),
-                "limits": latest?["limits"] ?? .null, "periodNs": latest?["periodNs"] ?? .null,
-            ]
-        )
+        return SupervisorAPI.Partitions {
+            ($0.tables, $0.silent) = (tables, silent)
+            ($0.limits, $0.periodNs) = (latest?.limits, latest?.periodNs)
+        }
     }
 
-    /// `POST /v1/partitions/split` and `…/merge`: answers once it has begun, and with 202 while the
-    /// middle of a large partition is still looked for.
-    public func reshape(_ wish: JSONValue, isMerge: Bool) async -> ControlAnswer {
-        guard let table = wish["table"]?.string else {
-            return .error(400, "a table name is required")
-        }
-        guard ["partition", "key", "at"].count(where: { wish[$0] != nil }) == 1 else {
+    /// Starts a split or a merge, and returns once it has begun.
+    ///
+    /// Throws status 202 if the search for the middle of a large partition takes longer.
+    public func reshape(_ wish: SupervisorAPI.ReshapeRequest, isMerge: Bool) async throws(APIError)
+        -> SupervisorAPI.Reshape
+    {
+        let (table, region, key) = (wish.table, wish.region, wish.at ?? wish.key)
+        guard [wish.partition != nil, wish.key != nil, wish.at != nil].count(where: { $0 }) == 1
+        else {
             let ways = isMerge ? "--partition and --key" : "--partition, --key and --at"
             let hint = "List the partitions: atoll partitions \(table)"
-            return .error(400, "specify the partition with exactly one of \(ways)", hint: hint)
+            throw APIError(400, "specify the partition with exactly one of \(ways)", hint: hint)
         }
-        let region = wish["region"]?.string
-        if let region, let error = self.cluster.unknown([region]) { return error }
-        let key = (wish["at"] ?? wish["key"])?.string
+        if let region { try self.cluster.check(regions: [region]) }
         let end = self.cluster.loop.now + Self.patience
         var wish = wish
         while true {
             let regions = await self.look(table: table, region: region, key: key)
             // Past one that is silent the next would be split, which nobody has asked for.
             guard let census = regions.first(where: { $0.latest == nil || !$0.tables.isEmpty })
-            else { return Self.missing(table, region) }
+            else { throw Self.missing(table, region) }
             guard census.latest != nil else {
-                return .error(
+                throw APIError(
                     503,
                     "no node in \(census.region) responds",
                     hint: "See atoll status."
@@ -62,16 +60,17 @@ public import JSON
             let isLate = self.cluster.loop.now >= end
             switch ReshapeOrder(wish, isMerge: isMerge, census) {
             case .refuse(let status, let text, let hint):
-                if status != 503 || isLate { return .error(status, text, hint: hint) }
+                if status != 503 || isLate { throw APIError(status, text, hint: hint) }
             case .survey(let partition, let node):
                 // Meanwhile others may split, and its place be another's.
-                wish["id"] = .integer(partition)
+                wish.id = partition
                 if isLate {
-                    return ControlAnswer(202, ["surveying": true, "id": .integer(partition)])
+                    let pending = SupervisorAPI.Reshape.Pending { $0.id = partition }
+                    throw APIError(202, "still searching for the split point", details: pending)
                 }
-                _ = await self.post("survey", ["partition": .integer(partition)], to: node)
+                _ = await self.post(NodeAPI.survey, .init { $0.partition = partition }, to: node)
             case .propose(let parents, let at):
-                return await self.propose(parents, at: at, of: table, census)
+                return try await self.propose(parents, at: at, of: table, census)
             }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
@@ -83,62 +82,62 @@ public import JSON
         at: String?,
         of table: String,
         _ census: PartitionCensus
-    ) async -> ControlAnswer {
-        let parents = JSONValue.array(parents.map { .integer($0) })
-        let order: JSONValue = ["parents": parents, "at": at.map { .string($0) } ?? .null]
+    ) async throws(APIError) -> SupervisorAPI.Reshape {
+        let order = NodeAPI.ReshapeRequest { ($0.parents, $0.at) = (parents, at) }
         let end = self.cluster.loop.now + Self.patience
-        let former = Self.successions(census).map { $0["heirs"] }
+        let former = Self.successions(census).map(\.heirs)
         var census = census
         var wasProposed = false
         while self.cluster.loop.now < end {
-            let answer = await self.post(
-                "reshape",
-                order,
-                to: census.latest?["catalogLeader"]?.string
-            )
+            let answer = await self.post(NodeAPI.reshape, order, to: census.latest?.catalogLeader)
             wasProposed = wasProposed || answer?.status == 200
             await self.cluster.loop.sleep(milliseconds: 20)
             census = await self.look(table: table, region: census.region).first ?? census
             // What this one proposed a moment ago stands in the way of itself.
             let begun = Self.successions(census).first {
-                $0["parents"] == parents && !former.contains($0["heirs"])
+                $0.parents == parents && !former.contains($0.heirs)
             }
             if wasProposed, let begun {
-                return ControlAnswer(200, ["region": .string(census.region), "succession": begun])
+                return SupervisorAPI.Reshape { ($0.region, $0.succession) = (census.region, begun) }
             }
-            if answer?.status == 409, let reason = answer?.json?["error"]?.string {
+            if answer?.status == 409,
+                let reason = try? answer?.json?.decoded(as: APIError.Body.self).error
+            {
                 let hint = "See atoll partitions \(table) --region \(census.region)"
-                return .error(409, "cannot \(at == nil ? "merge" : "split"): \(reason)", hint: hint)
+                throw APIError(
+                    409,
+                    "cannot \(at == nil ? "merge" : "split"): \(reason)",
+                    hint: hint
+                )
             }
         }
-        return .error(
+        throw APIError(
             503,
             "the catalog of \(census.region) did not confirm the request; it may still take effect",
             hint: "See atoll status, and atoll partitions \(table)"
         )
     }
 
-    private static func successions(_ census: PartitionCensus) -> [JSONValue] {
-        census.tables.flatMap { $0.list("underWay") + $0.list("history") }
+    private static func successions(_ census: PartitionCensus) -> [NodeAPI.Succession] {
+        census.tables.flatMap { $0.underWay + $0.history }
     }
 
-    private func post(_ page: String, _ body: JSONValue, to name: String?) async -> HTTPAnswer? {
+    private func post<Request>(
+        _ route: Route<Request, Acknowledgment>,
+        _ body: Request,
+        to name: String?
+    ) async -> HTTPAnswer? {
         guard let node = self.processes.nodes.first(where: { $0.name == name }) else { return nil }
-        let request = HTTPClient.Request("POST", "/_atoll/" + page, port: node.port, body: body)
-        return try? await self.cluster.http.send(request).get()
+        return try? await self.cluster.http.send(route.request(body, port: node.port)).get()
     }
 
     /// One region, or all in the order of the topology.
     private func look(table: String?, region: String?, key: String? = nil) async
         -> [PartitionCensus]
     {
-        let query = [("table", table), ("key", key)].compactMap { name, value in
-            value.map { "\(name)=\(PercentCoding.encoded($0))" }
-        }
         let nodes = self.processes.nodes
-        let answers = await self.processes.askAll(
-            "/_atoll/partitions?" + query.joined(separator: "&")
-        )
+        let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (table, key) }
+        let answers = await self.processes.poll(NodeAPI.partitions, request)
         return self.cluster.regionNames.filter { region == nil || $0 == region }
             .map { region in
                 let heard = zip(nodes, answers).filter { $0.0.region == region }
@@ -147,8 +146,8 @@ public import JSON
             }
     }
 
-    private static func missing(_ table: String, _ region: String?) -> ControlAnswer {
+    private static func missing(_ table: String, _ region: String?) -> APIError {
         let text = "there is no table \(table)" + (region.map { " in \($0)" } ?? "")
-        return .error(404, text, hint: "List the tables: atoll status")
+        return APIError(404, text, hint: "List the tables: atoll status")
     }
 }

@@ -1,6 +1,6 @@
 import ClusterReports
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What an operator's split or merge comes to, by how the region stands.
 public enum ReshapeOrder: Equatable, Sendable {
@@ -10,24 +10,20 @@ public enum ReshapeOrder: Equatable, Sendable {
     case survey(partition: UInt64, node: String)
     case refuse(status: Int, String, hint: String)
 
-    /// `wish` has `table` and perhaps `index`, and `partition` (its place) or `key` or `at`; the
-    /// census was asked where that key lies.
+    /// `census` must have been polled with the request's key.
     ///
-    /// With `id` that partition is halved, wherever it is now.
-    public init(_ wish: JSONValue, isMerge: Bool, _ census: PartitionCensus) {
-        let index = wish["index"] ?? .null
-        let name = wish["table"]?.string ?? ""
+    /// If the request has an `id`, that partition is halved whatever its position.
+    public init(_ wish: SupervisorAPI.ReshapeRequest, isMerge: Bool, _ census: PartitionCensus) {
+        let (name, index) = (wish.table, wish.index)
         let list = "List the partitions: atoll partitions \(name) --region \(census.region)"
-        guard let table = census.tables.first(where: { $0["index"] == index }) else {
-            let text =
-                "\(name) has no global secondary index \(index.string ?? "") in "
-                + "\(census.region)"
+        guard let table = census.tables.first(where: { $0.index == index }) else {
+            let text = "\(name) has no global secondary index \(index ?? "") in \(census.region)"
             self = .refuse(status: 404, text, hint: list)
             return
         }
-        let partitions = table.list("partitions")
-        if let id = wish["id"] {
-            guard let partition = partitions.first(where: { $0["id"] == id }) else {
+        let partitions = table.partitions
+        if let id = wish.id {
+            guard let partition = partitions.first(where: { $0.id == id }) else {
                 self = .refuse(
                     status: 409,
                     "the partition has already been split or merged",
@@ -38,9 +34,9 @@ public enum ReshapeOrder: Equatable, Sendable {
             self.init(halving: partition, census)
             return
         }
-        let place = table["place"]?.string
-        if let key = (wish["at"] ?? wish["key"])?.string, place == nil {
-            let form = table["keyForm"]?.string ?? ""
+        let place = table.place
+        if let key = wish.at ?? wish.key, place == nil {
+            let form = table.keyForm
             self = .refuse(
                 status: 400,
                 "\(key) does not match the key schema",
@@ -49,8 +45,8 @@ public enum ReshapeOrder: Equatable, Sendable {
             return
         }
         let position =
-            place.map { place in partitions.count { KeySpan(json: $0).from <= place } }
-            ?? wish["partition"]?.int ?? 0
+            place.map { place in partitions.count { $0.from <= place } }
+            ?? wish.partition ?? 0
         guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
             let has = "\(name) has \(Figures.count(partitions.count, "partition")) in this region"
             let text =
@@ -61,10 +57,10 @@ public enum ReshapeOrder: Equatable, Sendable {
             self = .refuse(status: 404, text, hint: list)
             return
         }
-        let ids = partitions[(position - 1)...].compactMap { $0["id"]?.uint64 }
+        let ids = partitions[(position - 1)...].map(\.id)
         if isMerge {
             self = .propose(parents: Array(ids.prefix(2)), at: nil)
-        } else if wish["at"] != nil, let place {
+        } else if wish.at != nil, let place {
             self = .propose(parents: [ids[0]], at: place)
         } else {
             self.init(halving: partitions[position - 1], census)
@@ -72,19 +68,19 @@ public enum ReshapeOrder: Equatable, Sendable {
     }
 
     /// In the middle of its bytes; where they have none, in that of its tokens.
-    private init(halving partition: JSONValue, _ census: PartitionCensus) {
-        let id = partition["id"]?.uint64 ?? 0
-        guard let lead = census.lead(of: partition["id"]) else {
+    private init(halving partition: NodeAPI.Partitions.Partition, _ census: PartitionCensus) {
+        let id = partition.id
+        guard let lead = census.lead(of: id) else {
             self = .refuse(status: 503, "the partition has no leader", hint: "See atoll status.")
             return
         }
-        guard let obstacle = lead.json["obstacle"]?.string else {
+        guard let obstacle = lead.report.obstacle else {
             self =
-                lead.json["middle"]?.string.map { .propose(parents: [id], at: $0) }
+                lead.report.middle.map { .propose(parents: [id], at: $0) }
                 ?? .survey(partition: id, node: lead.node)
             return
         }
-        let span = KeySpan(json: partition)
+        let span = KeySpan(from: partition.from, to: partition.to)
         let (first, last) = (KeySpan.token(of: span.from), KeySpan.token(of: span.to))
         guard last - first >= 2 else {
             let text = "cannot find a split point: \(obstacle)"

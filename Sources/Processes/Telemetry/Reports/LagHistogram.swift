@@ -1,4 +1,3 @@
-public import JSON
 import Primitives
 
 /// Counts of lags in the nodes' log-linear buckets, merged over the nodes of a region.
@@ -11,14 +10,9 @@ public struct LagHistogram: Equatable, Sendable {
 
     public init() {}
 
-    /// `[[bucket, count], …]`, sorted or not; pairs that are not two whole numbers are left out.
-    public init(json: JSONValue) {
-        for pair in json.array ?? [] {
-            guard let pair = pair.array, pair.count == 2, let bucket = pair[0].int, bucket >= 0,
-                let count = pair[1].uint64
-            else { continue }
-            self.add(count, at: bucket)
-        }
+    /// Reads `[bucket, count]` pairs in any order, and ignores malformed ones.
+    public init(_ pairs: [[UInt64]]) {
+        for pair in pairs where pair.count == 2 { self.add(pair[1], at: Int(clamping: pair[0])) }
     }
 
     public mutating func add(_ count: UInt64, at bucket: Int) {

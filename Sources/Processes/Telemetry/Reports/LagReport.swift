@@ -1,5 +1,5 @@
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// Replication lag of the whole cluster, merged from what its nodes measured.
 public struct LagReport: Equatable, Sendable {
@@ -13,13 +13,6 @@ public struct LagReport: Equatable, Sendable {
             self.table = table
             self.source = source
             self.destination = destination
-        }
-
-        fileprivate init?(json: JSONValue) {
-            guard let table = json["table"]?.string, let source = json["source"]?.string,
-                let destination = json["destination"]?.string
-            else { return nil }
-            self.init(table: table, source: source, destination: destination)
         }
 
         public static func < (lhs: Self, rhs: Self) -> Bool {
@@ -66,33 +59,39 @@ public struct LagReport: Equatable, Sendable {
     public var routes: [Route] { Set(self.windows.keys).union(self.backlogs.keys).sorted() }
 
     /// Adds what one node applied: counts add up, maxima take the greater.
-    public mutating func addArrivals(_ json: JSONValue) {
-        for entry in json.list("inbound") {
-            guard let route = Route(json: entry), let seconds = entry["window"]?.int else {
-                continue
-            }
+    public mutating func addArrivals(_ entries: [NodeAPI.Lag.Inbound]) {
+        for entry in entries {
+            let route = Route(
+                table: entry.table,
+                source: entry.source,
+                destination: entry.destination
+            )
             var windows = self.windows[route] ?? []
-            let index = windows.firstIndex { $0.seconds == seconds } ?? windows.count
-            if index == windows.count { windows.append(Window(seconds: seconds)) }
-            windows[index].count += entry["count"]?.uint64 ?? 0
-            windows[index].max = max(windows[index].max, entry["maxUs"]?.uint64 ?? 0)
-            windows[index].histogram.merge(LagHistogram(json: entry["histogram"] ?? .null))
-            windows[index].untilSent.merge(LagHistogram(json: entry["untilSent"] ?? .null))
+            let index = windows.firstIndex { $0.seconds == entry.window } ?? windows.count
+            if index == windows.count { windows.append(Window(seconds: entry.window)) }
+            windows[index].count += entry.count
+            windows[index].max = max(windows[index].max, entry.maxUs)
+            windows[index].histogram.merge(LagHistogram(entry.histogram))
+            windows[index].untilSent.merge(LagHistogram(entry.untilSent ?? []))
             self.windows[route] = windows.sorted { $0.seconds < $1.seconds }
         }
     }
 
     /// Adds what one node has not sent yet, as it counts it itself.
-    public mutating func addBacklogs(_ json: JSONValue) {
-        for entry in json.list("outbound") {
-            guard let route = Route(json: entry) else { continue }
+    public mutating func addBacklogs(_ entries: [NodeAPI.Lag.Outbound]) {
+        for entry in entries {
+            let route = Route(
+                table: entry.table,
+                source: entry.source,
+                destination: entry.destination
+            )
             let backlog = Backlog(
-                changes: Measured("backlogChanges", of: entry),
-                bytes: Measured("backlogBytes", of: entry),
-                age: Measured("watermarkAgeUs", of: entry)
+                changes: .exact(entry.backlogChanges),
+                bytes: entry.backlogBytes.map { .exact($0) } ?? .unknown,
+                age: .exact(entry.watermarkAgeUs)
             )
             self.backlogs[route] = self.backlogs[route].map { $0 + backlog } ?? backlog
-            if let all = entry["partitions"]?.int, let led = entry["led"]?.int {
+            if let all = entry.partitions, let led = entry.led {
                 self.unled[route, default: all] -= led
             }
         }
@@ -113,28 +112,26 @@ public struct LagReport: Equatable, Sendable {
     }
 
     /// One entry a route and window; a route without arrivals has one with a count of zero.
-    public func json(now: UInt64) -> [JSONValue] {
-        var entries: [JSONValue] = []
+    public func entries(now: UInt64) -> [SupervisorAPI.LagEntry] {
+        var entries: [SupervisorAPI.LagEntry] = []
         for route in self.routes {
             let isHeard = !self.silent.contains(route.destination)
             // What is no longer linked has nothing to come.
             let isOver = isHeard && !self.silent.contains(route.source)
             let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(heardAt: nil))
-            let figure = { (value: UInt64?) -> JSONValue in value.map { .integer($0) } ?? .null }
             for window in self.windows[route] ?? [Window(seconds: 0)] {
-                let members: [JSONValue.Member] = [
-                    .init("table", .string(route.table)), .init("source", .string(route.source)),
-                    .init("destination", .string(route.destination)),
-                    .init("window", .integer(window.seconds)),
-                    .init("count", figure(isHeard ? window.count : nil)),
-                    .init("isWhole", .bool(isHeard && self.isWhole(window, route, now: now))),
-                    .init("p50Us", figure(window.quantile(perMille: 500))),
-                    .init("p90Us", figure(window.quantile(perMille: 900))),
-                    .init("p99Us", figure(window.quantile(perMille: 990))),
-                    .init("maxUs", figure(window.count > 0 ? window.max : nil)),
-                    .init("untilSentP50Us", figure(window.untilSentMedian)),
-                ]
-                entries.append(.object(members + backlog.members(now: now)))
+                let arrivals = SupervisorAPI.LagWindow {
+                    ($0.table, $0.source) = (route.table, route.source)
+                    ($0.destination, $0.window) = (route.destination, window.seconds)
+                    $0.count = isHeard ? window.count : nil
+                    $0.isWhole = isHeard && self.isWhole(window, route, now: now)
+                    $0.p50Us = window.quantile(perMille: 500)
+                    $0.p90Us = window.quantile(perMille: 900)
+                    $0.p99Us = window.quantile(perMille: 990)
+                    $0.maxUs = window.count > 0 ? window.max : nil
+                    $0.untilSentP50Us = window.untilSentMedian
+                }
+                entries.append(.init(arrivals, backlog.bounds(now: now)))
             }
         }
         return entries

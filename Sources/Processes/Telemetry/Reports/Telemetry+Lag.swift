@@ -1,15 +1,15 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+public import ControlAPI
 import EventLoop
 import HTTPClient
-public import JSON
 import Primitives
 import Topology
 
 /// Reports replication lag between regions, and from tables to their indexes.
 extension Telemetry {
-    public func lag() async -> JSONValue {
+    public func lag() async -> SupervisorAPI.Lag {
         await self.changes.look()
         let census = self.changes.census
         let now = self.cluster.loop.now
@@ -17,22 +17,25 @@ extension Telemetry {
             backlogs: census.backlogs(now: now),
             silent: Set(self.cluster.regionNames.filter { !census.isPresent($0) })
         )
-        let answers = await self.processes.askAll("/_atoll/lag")
-        for case let answer? in answers { report.addArrivals(answer) }
+        let answers = await self.processes.poll(NodeAPI.lag)
+        for case let answer? in answers { report.addArrivals(answer.inbound) }
         report.blindUntil = self.blindness(answers)
-        let entries = report.json(now: now)
-        return [
-            "lag": .array(
-                self.processes.hosts?.addClocks(to: entries, self.processes.nodes) ?? entries
-            ),
-            "stranded": self.stranded(),
-            "hosts": self.processes.hosts?.report(self.processes.nodes) ?? [],
-            "strong": .array(Set(census.strongTables.map(\.name)).sorted().map { .string($0) }),
-        ]
+        let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
+        var entries = report.entries(now: now)
+        for (index, entry) in entries.enumerated() where hosts != nil {
+            let offset = hosts?.clockOffset(from: entry.source, to: entry.destination, nodes)
+            entries[index].base.clockOffsetNs = .some(offset?.nanoseconds)
+            entries[index].base.clockErrorNs = .some(offset?.error)
+        }
+        return SupervisorAPI.Lag {
+            ($0.lag, $0.stranded) = (entries, self.stranded())
+            $0.hosts = hosts?.status(nodes) ?? []
+            $0.strong = Set(census.strongTables.map(\.name)).sorted()
+        }
     }
 
     /// By region, until when what its nodes measured may be missing in their answers.
-    private func blindness(_ answers: [JSONValue?]) -> [String: UInt64] {
+    private func blindness(_ answers: [NodeAPI.Lag?]) -> [String: UInt64] {
         let earlier =
             self.cluster.options.admission.beginsAnew || self.processes.hosts != nil
             ? nil : self.cluster.startedAt
@@ -48,33 +51,31 @@ extension Telemetry {
     }
 
     /// What a region that cannot send has, and no other region.
-    public func stranded() -> JSONValue {
+    public func stranded() -> [SupervisorAPI.Stranded] {
         let now = self.cluster.loop.now
-        return .array(self.changes.census.stranded(now: now).map { $0.json(now: now) })
+        return self.changes.census.stranded(now: now).map { $0.message(now: now) }
     }
 
     /// From tables to their global indexes, within each region.
-    public func indexLag() async -> JSONValue {
+    public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
-        let answers = await self.processes.askAll("/_atoll/lag")
+        let answers = await self.processes.poll(NodeAPI.lag)
         report.blindUntil = self.blindness(answers)
-        for answer in answers {
-            guard let indexes = answer?["indexes"] else { continue }
-            report.addArrivals(indexes)
-            report.addBacklogs(indexes)
+        for case let answer? in answers {
+            report.addArrivals(answer.indexes.inbound)
+            report.addBacklogs(answer.indexes.outbound)
         }
-        return [
-            "lag": .array(report.json(now: self.cluster.loop.now)), "silent": self.silent(answers),
-        ]
+        return SupervisorAPI.IndexLag {
+            ($0.lag, $0.silent) = (report.entries(now: self.cluster.loop.now), self.silent(answers))
+        }
     }
 
     /// The regions of which no node has answered.
-    public func silent(_ answers: [JSONValue?]) -> JSONValue {
-        let silent = self.cluster.topology.presentRegions.filter { region in
+    func silent<Response>(_ answers: [Response?]) -> [String] {
+        self.cluster.topology.presentRegions.filter { region in
             region.nodes.allSatisfy {
                 Int($0.index) >= answers.count || answers[Int($0.index)] == nil
             }
-        }
-        return .array(silent.map { .string($0.name) })
+        }.map(\.name)
     }
 }

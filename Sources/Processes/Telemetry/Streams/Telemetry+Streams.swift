@@ -1,15 +1,14 @@
 import ClusterProcesses
 import CommandKit
-public import ControlServer
+public import ControlAPI
 import EventLoop
 import HTTPClient
-public import JSON
 
 /// What operators see of streams, and how they steer them.
 extension Telemetry {
     public func streams() async -> StreamCensus {
         var census = StreamCensus()
-        let answers = await self.processes.askAll("/_atoll/streams", timeoutMilliseconds: 1_000)
+        let answers = await self.processes.poll(NodeAPI.streams, timeoutMilliseconds: 1_000)
         for (node, answer) in zip(self.processes.nodes, answers) {
             census.take(answer, of: node.region)
         }
@@ -20,17 +19,14 @@ extension Telemetry {
     private static let rollPatience: UInt64 = 10_000_000_000
 
     /// Has the open shards of a table's stream give way to the next, and waits until they have.
-    ///
-    /// `body` names a `table`, and perhaps a `region`.
-    public func rollShards(_ body: JSONValue) async -> ControlAnswer {
-        guard let table = body["table"]?.string else {
-            return .error(400, "a table name is required")
-        }
-        let region = body["region"]?.string
-        if let region, let error = self.cluster.unknown([region]) { return error }
+    public func rollShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
+        -> SupervisorAPI.RolledShards
+    {
+        let (table, region) = (request.table, request.region)
+        if let region { try self.cluster.check(regions: [region]) }
         let census = await self.streams()
         if let silent = census.silent.first(where: { region == nil || $0 == region }) {
-            return .error(
+            throw APIError(
                 409,
                 "no node in \(silent) responds",
                 hint: region == nil ? "Choose another region with --region." : "See atoll status."
@@ -38,7 +34,7 @@ extension Telemetry {
         }
         let open = census.openShards(of: table).filter { region == nil || $0.key == region }
         guard !open.isEmpty else {
-            return .error(
+            throw APIError(
                 404,
                 "table \(table) has no stream" + (region.map { " in \($0)" } ?? ""),
                 hint: "List the streams: atoll streams"
@@ -47,7 +43,7 @@ extension Telemetry {
         var left: [String: [UInt64: UInt64]] = [:]
         for (region, shards) in open {
             guard let shards else {
-                return .error(
+                throw APIError(
                     409,
                     "some shards of the stream of \(table) in \(region) are unavailable",
                     hint: "See atoll streams \(table), and atoll status."
@@ -55,27 +51,23 @@ extension Telemetry {
             }
             left[region] = shards
         }
-        if let error = await self.roll(left, of: table) { return error }
-        let rolled = left.sorted { $0.key < $1.key }.map { region, shards -> JSONValue in
-            ["region": .string(region), "shards": .integer(shards.count)]
+        try await self.roll(left, of: table)
+        let rolled = left.sorted { $0.key < $1.key }.map { region, shards in
+            SupervisorAPI.RolledShards.Region { ($0.region, $0.shards) = (region, shards.count) }
         }
-        return ControlAnswer(200, ["table": .string(table), "rolled": .array(rolled)])
+        return SupervisorAPI.RolledShards { ($0.table, $0.rolled) = (table, rolled) }
     }
 
     /// Tells leaders of these shards until none is open any more.
-    ///
-    /// - Returns: what went wrong, if anything.
-    private func roll(
-        _ shards: [String: [UInt64: UInt64]],
-        of table: String
-    ) async -> ControlAnswer? {
+    private func roll(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
+    {
         var left = shards
         let end = self.cluster.loop.now + Self.rollPatience
         while !left.isEmpty {
             guard self.cluster.loop.now < end else {
                 let count = left.values.reduce(0) { $0 + $1.count }
                 let regions = left.keys.sorted().joined(separator: ", ")
-                return .error(
+                throw APIError(
                     409,
                     "\(Figures.count(count, "shard")) of \(table) did not roll over in \(regions)",
                     hint: "See atoll streams \(table), and atoll status."
@@ -90,7 +82,6 @@ extension Telemetry {
             }
             left = left.filter { !$0.value.isEmpty }
         }
-        return nil
     }
 
     /// Tells every node of the regions, of which each knows what it leads.
@@ -98,11 +89,8 @@ extension Telemetry {
         let requests = self.processes.nodes.filter(\.answers).compactMap {
             node -> HTTPClient.Request? in
             guard let own = shards[node.region] else { return nil }
-            let roll = own.sorted { $0.key < $1.key }.map { shard -> JSONValue in
-                [.integer(shard.key), .integer(shard.value)]
-            }
-            let body: JSONValue = ["roll": .array(roll)]
-            return .init("POST", "/_atoll/shards", port: node.port, body: body)
+            let roll = own.sorted { $0.key < $1.key }.map { [$0.key, $0.value] }
+            return NodeAPI.rollShards.request(.init { $0.roll = roll }, port: node.port)
         }
         _ = await self.cluster.http.gather(requests)
     }

@@ -1,7 +1,7 @@
 import ClusterProcesses
 import CommandKit
+public import ControlAPI
 import EventLoop
-public import JSON
 
 /// What all nodes together know of transactions.
 ///
@@ -9,13 +9,7 @@ public import JSON
 /// one, to partitions that different nodes lead: until the last is there, a reader sees a part. How
 /// long that was only the region's nodes together can tell.
 public struct TransactionCensus: Sendable {
-    /// What became of transactions of one table.
-    public struct Table: Sendable {
-        var committed: UInt64 = 0
-        var cancelled: UInt64 = 0
-        public var conflicts: UInt64 = 0
-        public var recovered: UInt64 = 0
-    }
+    public typealias Report = SupervisorAPI.Transactions
 
     /// From one region to another.
     public struct Way: Hashable, Comparable, Sendable {
@@ -37,18 +31,8 @@ public struct TransactionCensus: Sendable {
         var reads: [UInt64] = []
     }
 
-    /// Items that transactions hold which nobody coordinates any more.
-    struct Held {
-        var region: String
-        var partition: String
-        /// The partition that has to say what becomes of them.
-        var waitsFor: String
-        var items: Int
-        var age: UInt64?
-    }
-
-    private var tables: [String: Table] = [:]
-    private var held: [Held] = []
+    private var tables: [String: NodeAPI.Transactions.Table] = [:]
+    private var held: [Report.Held] = []
     private var arrivals: [Way: [String: Arrival]] = [:]
     /// By region: all parts of younger transactions were seen by some node that answers; nil where
     /// one does not.
@@ -79,88 +63,60 @@ public struct TransactionCensus: Sendable {
     }
 
     /// Takes what a node of a region answered; nil when it did not.
-    public mutating func take(_ answer: JSONValue?, of region: String) {
-        guard let answer, let startedAt = answer["startedAtNs"]?.uint64 else {
+    public mutating func take(_ answer: NodeAPI.Transactions?, of region: String) {
+        guard let answer else {
             self.completeSince[region] = .some(nil)
             return
         }
-        self.countedSince = max(self.countedSince ?? 0, startedAt)
-        let complete = answer["completeSinceNs"]?.uint64 ?? startedAt
+        self.countedSince = max(self.countedSince ?? 0, answer.startedAtNs)
+        let complete = answer.completeSinceNs
         if let known = self.completeSince[region] {
             self.completeSince[region] = .some(known.map { max($0, complete) })
         } else {
             self.completeSince[region] = complete
         }
-        if answer["forgotten"]?.bool == true { self.hasForgotten = true }
-        if answer["readsForgotten"]?.bool == true { self.hasForgottenReads.insert(region) }
-        for entry in answer.list("tables") {
-            guard let name = entry["table"]?.string else { continue }
-            self.tables[name, default: Table()].committed += entry["committed"]?.uint64 ?? 0
-            self.tables[name, default: Table()].cancelled += entry["cancelled"]?.uint64 ?? 0
-            self.tables[name, default: Table()].conflicts += entry["conflicts"]?.uint64 ?? 0
-            self.tables[name, default: Table()].recovered += entry["recovered"]?.uint64 ?? 0
+        if answer.forgotten { self.hasForgotten = true }
+        if answer.readsForgotten { self.hasForgottenReads.insert(region) }
+        for var entry in answer.tables {
+            let known = self.tables[entry.table] ?? .init()
+            entry.committed += known.committed
+            entry.cancelled += known.cancelled
+            entry.conflicts += known.conflicts
+            entry.recovered += known.recovered
+            self.tables[entry.table] = entry
         }
-        for entry in answer.list("held") {
-            self.held.append(
-                Held(
-                    region: region,
-                    partition: entry["partition"]?.string ?? "",
-                    waitsFor: entry["waitsFor"]?.string ?? "",
-                    items: entry["items"]?.int ?? 0,
-                    age: entry["ageNs"]?.uint64
-                )
-            )
+        self.held += answer.held.map { entry in
+            Report.Held {
+                ($0.region, $0.partition, $0.waitsFor) = (region, entry.partition, entry.waitsFor)
+                ($0.items, $0.ageNs) = (entry.items, entry.ageNs)
+            }
         }
-        for entry in answer.list("arrivals") {
-            guard let id = entry["id"]?.string, let source = entry["source"]?.string,
-                let writes = entry["writes"]?.int, writes > 1
-            else { continue }
-            let way = Way(source: source, destination: region)
-            var arrival = self.arrivals[way]?[id] ?? Arrival()
-            arrival.began = min(arrival.began, entry["beganNs"]?.uint64 ?? 0)
-            arrival.writes = writes
-            arrival.count += entry["count"]?.int ?? 0
-            arrival.first = [arrival.first, entry["firstNs"]?.uint64].compactMap { $0 }.min()
-            arrival.last = [arrival.last, entry["lastNs"]?.uint64].compactMap { $0 }.max()
-            arrival.reads += entry.list("readsNs").compactMap(\.uint64)
-            self.arrivals[way, default: [:]][id] = arrival
+        for entry in answer.arrivals where entry.writes > 1 {
+            let way = Way(source: entry.source, destination: region)
+            var arrival = self.arrivals[way]?[entry.id] ?? Arrival()
+            arrival.began = min(arrival.began, entry.beganNs)
+            arrival.writes = entry.writes
+            arrival.count += entry.count
+            arrival.first = [arrival.first, entry.firstNs].compactMap { $0 }.min()
+            arrival.last = [arrival.last, entry.lastNs].compactMap { $0 }.max()
+            arrival.reads += entry.readsNs
+            self.arrivals[way, default: [:]][entry.id] = arrival
         }
     }
 
     // MARK: Reports
 
-    public var json: JSONValue {
-        [
-            "tables": .array(
-                self.tables.sorted { $0.key < $1.key }.map { name, table in
-                    [
-                        "table": .string(name), "committed": .integer(table.committed),
-                        "cancelled": .integer(table.cancelled),
-                        "conflicts": .integer(table.conflicts),
-                        "recovered": .integer(table.recovered),
-                    ]
-                }
-            ),
-            "held": .array(
-                self.held.sorted { ($0.region, $0.partition) < ($1.region, $1.partition) }.map {
-                    [
-                        "region": .string($0.region), "partition": .string($0.partition),
-                        "waitsFor": .string($0.waitsFor), "items": .integer($0.items),
-                        "ageNs": $0.age.map { .integer($0) } ?? .null,
-                    ]
-                }
-            ),
-            "ways": .array(self.arrivals.sorted { $0.key < $1.key }.map(self.json)),
-            "forgotten": .bool(self.hasForgotten),
-            "countedSinceNs": self.countedSince.map { .integer($0) } ?? .null,
-            "silent": .array(
-                self.completeSince.filter { $0.value == nil }.map(\.key).sorted()
-                    .map { .string($0) }
-            ),
-        ]
+    public var report: Report {
+        var report = Report()
+        report.tables = self.tables.values.sorted { $0.table < $1.table }
+        report.held = self.held.sorted { ($0.region, $0.partition) < ($1.region, $1.partition) }
+        report.ways = self.arrivals.sorted { $0.key < $1.key }.map(self.summary)
+        (report.forgotten, report.countedSinceNs) = (self.hasForgotten, self.countedSince)
+        report.silent = self.completeSince.filter { $0.value == nil }.map(\.key).sorted()
+        return report
     }
 
-    private func json(_ way: Way, _ arrivals: [String: Arrival]) -> JSONValue {
+    private func summary(_ way: Way, _ arrivals: [String: Arrival]) -> Report.Way {
         let complete = self.completeSince[way.destination] ?? nil
         var spans: [UInt64] = []
         var reads = 0
@@ -182,24 +138,21 @@ public struct TransactionCensus: Sendable {
         }
         spans.sort()
         // The least that so many do not exceed, as in every other figure.
-        let quantile = { (perMille: Int) -> JSONValue in
-            guard !spans.isEmpty else { return .null }
-            return .integer(spans[(spans.count * perMille + 999) / 1_000 - 1] / 1_000)
+        let quantile = { (perMille: Int) -> UInt64? in
+            spans.isEmpty ? nil : spans[(spans.count * perMille + 999) / 1_000 - 1] / 1_000
         }
-        return [
-            "source": .string(way.source), "destination": .string(way.destination),
-            "count": .integer(spans.count), "p50Us": quantile(500), "p99Us": quantile(990),
-            "maxUs": quantile(1_000), "reads": .integer(reads),
-            "moreReads": .bool(self.hasForgottenReads.contains(way.destination)),
-            "apart": .integer(apart),
-            "untold": .integer(untold),
-        ]
+        return Report.Way {
+            ($0.source, $0.destination, $0.count) = (way.source, way.destination, spans.count)
+            ($0.p50Us, $0.p99Us, $0.maxUs) = (quantile(500), quantile(990), quantile(1_000))
+            ($0.reads, $0.apart, $0.untold) = (reads, apart, untold)
+            $0.moreReads = self.hasForgottenReads.contains(way.destination)
+        }
     }
 }
 
 extension Telemetry {
-    public func transactions() async -> JSONValue {
-        let answers = await self.processes.askAll("/_atoll/transactions")
+    public func transactions() async -> SupervisorAPI.Transactions {
+        let answers = await self.processes.poll(NodeAPI.transactions)
         let countedAt = self.cluster.loop.now
         await self.changes.look()
         var census = TransactionCensus(
@@ -207,8 +160,14 @@ extension Telemetry {
             countedAt: countedAt
         )
         for (node, answer) in zip(self.processes.nodes, answers) {
-            census.take(node.onOwnClock(answer), of: node.region)
+            var page = answer
+            for (index, arrival) in (answer?.arrivals ?? []).enumerated() {
+                page?.arrivals[index].firstNs = arrival.firstNs.map { node.onOwnClock($0) }
+                page?.arrivals[index].lastNs = arrival.lastNs.map { node.onOwnClock($0) }
+                page?.arrivals[index].readsNs = arrival.readsNs.map { node.onOwnClock($0) }
+            }
+            census.take(page, of: node.region)
         }
-        return census.json
+        return census.report
     }
 }

@@ -1,7 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What all nodes together know of triggers.
 ///
@@ -10,154 +10,110 @@ public import JSON
 public struct TriggerCensus {
     public struct Trigger {
         public var region: String
-        public var table: String
-        public var function: String
-        public var isEnabled: Bool
-        public var hasEnded: Bool
-        var isOrphaned: Bool
-        public var partitions: Int
+        public var definition: NodeAPI.Trigger
         /// By partition.
-        public var readers: [Int: JSONValue] = [:]
+        public var readers: [UInt64: NodeAPI.TriggerReader] = [:]
 
         /// Whether all is known that there is to know.
-        public var isWhole: Bool { !self.isEnabled || self.partitionsRead >= self.partitions }
+        public var isWhole: Bool {
+            !self.definition.enabled || self.partitionsRead >= self.definition.partitions
+        }
 
         /// A leader that is cut off may have a successor, who knows more.
-        var partitionsRead: Int { self.readers.values.count(where: TriggerCensus.isCurrent) }
+        var partitionsRead: Int { self.readers.values.count(where: \.isCurrent) }
 
-        public func sum(_ name: String) -> UInt64 {
-            self.readers.values.reduce(0) { $0 + ($1[name]?.uint64 ?? 0) }
+        /// Nil without readers, as for a disabled trigger.
+        public func sum(_ count: (NodeAPI.TriggerReader) -> UInt64) -> UInt64? {
+            self.readers.isEmpty ? nil : self.readers.values.reduce(0) { $0 + count($1) }
         }
 
-        public func greatest(_ name: String) -> UInt64? {
-            self.readers.values.compactMap { $0[name]?.uint64 }.max()
-        }
+        public var oldestAge: UInt64? { self.readers.values.compactMap(\.oldestAgeNs).max() }
+        public var failures: Int? { self.readers.values.map(\.failures).max() }
 
         /// Of the partition whose function has failed most often in a row.
         public var lastError: String? {
-            self.readers.values.filter { $0["lastError"]?.string != nil }
-                .max { ($0["failures"]?.int ?? 0) < ($1["failures"]?.int ?? 0) }?["lastError"]?
-                .string
+            self.readers.values.filter { $0.lastError != nil }.max { $0.failures < $1.failures }?
+                .lastError
+        }
+
+        fileprivate func message(command: String?) -> SupervisorAPI.Trigger {
+            let (own, readers) = (self.definition, self.readers.values)
+            var entry = SupervisorAPI.Trigger()
+            (entry.id, entry.region, entry.table) = (own.id, self.region, own.table)
+            (entry.function, entry.command, entry.known) = (own.function, command, self.isWhole)
+            (entry.enabled, entry.ended, entry.deleted) = (own.enabled, own.ended, own.deleted)
+            (entry.partitions, entry.partitionsRead) = (own.partitions, self.partitionsRead)
+            entry.partitionsCutOff = readers.count - self.partitionsRead
+            (entry.oldestAgeNs, entry.failures) = (self.oldestAge, self.failures)
+            entry.callingNs = readers.compactMap(\.callingNs).max()
+            entry.behind = readers.contains(where: \.isBehind)
+            entry.missed = readers.contains(where: \.hasMissed)
+            entry.waiting = self.sum { UInt64(clamping: $0.waiting) }
+            (entry.taken, entry.abandoned) = (self.sum(\.taken), self.sum(\.abandoned))
+            (entry.skipped, entry.failedCalls) = (self.sum(\.skipped), self.sum(\.failedCalls))
+            entry.lastError = self.lastError
+            entry.reportError = readers.compactMap(\.reportError).min()
+            return entry
         }
     }
 
     private var triggers: [String: Trigger] = [:]
-    private var calls: [JSONValue] = []
-
-    /// Takes in a node's readers and calls.
-    public mutating func take(_ answer: JSONValue?, of region: String) {
-        guard let answer else { return }
-        self.take(readers: answer.list("readers"))
-        self.calls += answer.list("calls").map { call in
-            var call = call
-            call["region"] = .string(region)
-            return call
-        }
-    }
 
     /// Takes in which triggers a region has.
-    public mutating func take(known triggers: [JSONValue], of region: String) {
-        for entry in triggers {
-            guard let id = entry["id"]?.string, self.triggers[id] == nil else { continue }
-            self.triggers[id] = Trigger(
-                region: region,
-                table: entry["table"]?.string ?? "",
-                function: entry["function"]?.string ?? "",
-                isEnabled: entry["enabled"]?.bool ?? true,
-                hasEnded: entry["ended"]?.bool ?? false,
-                isOrphaned: entry["deleted"]?.bool ?? false,
-                partitions: entry["partitions"]?.int ?? 0
-            )
+    public mutating func take(known triggers: [NodeAPI.Trigger], of region: String) {
+        for entry in triggers where self.triggers[entry.id] == nil {
+            self.triggers[entry.id] = Trigger(region: region, definition: entry)
         }
     }
 
-    /// Takes in how they stand in some partitions; which ones there are was told before.
-    public mutating func take(readers: [JSONValue]) {
-        for reader in readers {
-            guard let id = reader["id"]?.string, let partition = reader["partition"]?.int else {
-                continue
-            }
-            // A leader that is cut off still tells how it stood.
-            if self.triggers[id]?.readers[partition].map(Self.isCurrent) == true { continue }
-            self.triggers[id]?.readers[partition] = reader
+    /// Adds the progress of known triggers in some partitions.
+    public mutating func take(readers: [NodeAPI.TriggerReader]) {
+        // A leader that is cut off still reports its old state.
+        for reader in readers
+        where self.triggers[reader.id]?.readers[reader.partition]?.isCurrent != true {
+            self.triggers[reader.id]?.readers[reader.partition] = reader
         }
-    }
-
-    private static func isCurrent(_ reader: JSONValue) -> Bool {
-        reader["isCurrent"]?.bool != false
     }
 
     /// By table, region and id.
-    public var sorted: [(id: String, trigger: Trigger)] {
-        self.triggers.sorted {
-            ($0.value.table, $0.value.region, $0.key) < ($1.value.table, $1.value.region, $1.key)
-        }.map { ($0.key, $0.value) }
-    }
-
-    /// All of it; `command` tells what a function's name stands for, if it is no address.
-    public func json(_ command: (String) -> String?) -> JSONValue {
-        [
-            "triggers": .array(self.sorted.map { self.json($0, $1, command($1.function)) }),
-            "calls": .array(
-                self.calls.sorted { ($0["atNs"]?.uint64 ?? 0) < ($1["atNs"]?.uint64 ?? 0) }
-            ),
-        ]
-    }
-
-    private func json(_ id: String, _ trigger: Trigger, _ command: String?) -> JSONValue {
-        let readers = trigger.readers.values
-        // Readers alone tell the counts, and a trigger that is switched off has none.
-        func sum(_ name: String) -> JSONValue {
-            readers.isEmpty ? .null : .integer(trigger.sum(name))
+    public var sorted: [Trigger] {
+        self.triggers.values.sorted {
+            ($0.definition.table, $0.region, $0.definition.id) < (
+                $1.definition.table, $1.region, $1.definition.id
+            )
         }
-        func greatest(_ name: String) -> JSONValue {
-            trigger.greatest(name).map { .integer($0) } ?? .null
-        }
-        return [
-            "id": .string(id), "region": .string(trigger.region), "table": .string(trigger.table),
-            "function": .string(trigger.function),
-            "command": command.map { .string($0) } ?? .null,
-            "enabled": .bool(trigger.isEnabled), "ended": .bool(trigger.hasEnded),
-            "deleted": .bool(trigger.isOrphaned),
-            "partitions": .integer(trigger.partitions),
-            "partitionsRead": .integer(trigger.partitionsRead),
-            "partitionsCutOff": .integer(readers.count - trigger.partitionsRead),
-            "known": .bool(trigger.isWhole),
-            // Of changes that were read and are not taken; with nothing of them it is up to date.
-            "oldestAgeNs": greatest("oldestAgeNs"), "callingNs": greatest("callingNs"),
-            "behind": .bool(readers.contains { $0["isBehind"]?.bool == true }),
-            "waiting": sum("waiting"), "taken": sum("taken"), "abandoned": sum("abandoned"),
-            "skipped": sum("skipped"), "failedCalls": sum("failedCalls"),
-            "missed": .bool(readers.contains { $0["hasMissed"]?.bool == true }),
-            "failures": greatest("failures"),
-            "lastError": trigger.lastError.map { .string($0) } ?? .null,
-            "reportError": readers.lazy.compactMap { $0["reportError"]?.string }.min().map {
-                .string($0)
-            } ?? .null,
-        ]
     }
 }
 
 extension Telemetry {
-    public func triggers() async -> JSONValue {
-        let answers = await self.processes.askAll("/_atoll/triggers")
-        var census = TriggerCensus()
-        // Of a region the latest catalog counts: who is cut off still knows what was removed.
-        let heard = zip(self.processes.nodes, answers).map {
-            (region: $0.region, answer: $1, version: $1?["catalogVersion"]?.uint64 ?? 0)
+    public func triggers() async -> SupervisorAPI.Triggers {
+        let answers = await self.processes.poll(NodeAPI.triggers)
+        var (census, report) = (TriggerCensus(), SupervisorAPI.Triggers())
+        let heard = zip(self.processes.nodes, answers).compactMap { node, answer in
+            answer.map { (region: node.region, answer: $0, version: $0.catalogVersion) }
         }
+        // Only the latest catalog counts, because a node that is cut off still lists removed ones.
         for node in heard
         where !heard.contains(where: { $0.region == node.region && $0.version > node.version }) {
-            census.take(known: node.answer?.list("triggers") ?? [], of: node.region)
+            census.take(known: node.answer.triggers, of: node.region)
         }
-        for node in heard { census.take(node.answer, of: node.region) }
+        for node in heard {
+            census.take(readers: node.answer.readers)
+            for var call in node.answer.calls {
+                call.region = node.region
+                report.calls.append(call)
+            }
+        }
         // A region that does not answer has the triggers that it had.
         let silent = self.silent(answers)
-        for account in self.changes.census.accounts
-        where silent.array?.contains(.string(account.name)) == true {
+        for account in self.changes.census.accounts where silent.contains(account.name) {
             census.take(known: account.triggers, of: account.name)
         }
         let functions = FunctionFolder(self.cluster.directory)
-        return census.json { functions.definition(of: $0)?.text }
+        report.triggers = census.sorted.map {
+            $0.message(command: functions.definition(of: $0.definition.function)?.text)
+        }
+        report.calls.sort { $0.atNs < $1.atNs }
+        return report
     }
 }

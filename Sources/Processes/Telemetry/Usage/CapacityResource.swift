@@ -1,5 +1,4 @@
-import CommandKit
-import JSON
+import ControlAPI
 public import Primitives
 public import Throttling
 
@@ -12,10 +11,10 @@ public struct CapacityResource: Equatable {
         var warm: UInt64
         public var maximum: UInt64?
 
-        fileprivate init(_ json: JSONValue?) {
-            self.provisioned = json?.count("provisioned") ?? 0
-            self.warm = json?.count("warm") ?? 0
-            self.maximum = json?["maximum"]?.uint64
+        fileprivate init(_ capacity: NodeAPI.Resource.Capacity) {
+            (self.provisioned, self.warm) = (capacity.provisioned, capacity.warm)
+            // A negative maximum means none.
+            self.maximum = capacity.maximum.flatMap { UInt64(exactly: $0) }
         }
     }
 
@@ -32,19 +31,13 @@ public struct CapacityResource: Equatable {
     var sortKey: [String]
     public var insightRules: [String]
 
-    init?(_ json: JSONValue, in region: String) {
-        guard let subject = UsageSubject(json, in: region) else { return nil }
-        self.subject = subject
-        self.status = json["status"]?.string ?? ""
-        self.isOnDemand = json["isOnDemand"] == true
-        self.reads = Terms(json["reads"])
-        self.writes = Terms(json["writes"])
-        self.tableClass = json["class"]?.string ?? ""
-        self.isGlobal = json["isGlobal"] == true
-        self.streamLabel = json["streamLabel"]?.string
-        self.partitionKey = json.texts("partitionKey")
-        self.sortKey = json.texts("sortKey")
-        self.insightRules = json.texts("insightRules")
+    init(_ entry: NodeAPI.Resource, in region: String) {
+        self.subject = UsageSubject(region: region, table: entry.table, index: entry.index)
+        (self.status, self.isOnDemand) = (entry.status, entry.isOnDemand)
+        (self.reads, self.writes) = (Terms(entry.reads), Terms(entry.writes))
+        (self.isGlobal, self.streamLabel) = (entry.isGlobal, entry.streamLabel)
+        (self.partitionKey, self.sortKey) = (entry.partitionKey, entry.sortKey)
+        (self.tableClass, self.insightRules) = (entry.class, entry.insightRules)
     }
 
     public var provisioned: (reads: UInt64, writes: UInt64) {

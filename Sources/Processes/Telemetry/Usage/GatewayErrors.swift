@@ -1,5 +1,4 @@
-import CommandKit
-import JSON
+import ControlAPI
 
 /// What is new among the errors that the gateway has answered with instead of a node.
 struct GatewayErrors {
@@ -13,24 +12,23 @@ struct GatewayErrors {
     private var seen: [Row: UInt64] = [:]
 
     /// Takes the gateway's counts; an answer that was overtaken adds nothing.
-    mutating func take(_ answer: JSONValue, into round: inout UsageRound) {
-        guard answer.count("epoch") >= self.epoch else { return }
-        if answer.count("epoch") > self.epoch {
-            (self.epoch, self.seen) = (answer.count("epoch"), [:])
+    mutating func take(_ answer: GatewayAPI.Usage, into round: inout UsageRound) {
+        guard answer.epoch >= self.epoch else { return }
+        if answer.epoch > self.epoch {
+            (self.epoch, self.seen) = (answer.epoch, [:])
         }
-        for entry in answer.list("errors") {
-            guard let region = entry["region"]?.string,
-                let subject = UsageSubject(entry, in: region),
-                let operation = entry["operation"]?.string, let ending = entry["ending"]?.string
-            else { continue }
-            let row = Row(subject: subject, operation: operation, ending: ending)
-            let (count, before) = (entry.count("count"), self.seen[row] ?? 0)
+        for entry in answer.errors {
+            let subject = UsageSubject(region: entry.region, table: entry.table)
+            let row = Row(subject: subject, operation: entry.operation, ending: entry.ending)
+            let (count, before) = (entry.count, self.seen[row] ?? 0)
             guard count > before else { continue }
             self.seen[row] = count
-            round.add(
-                requests: ["operation": .string(operation), ending: .integer(count - before)],
-                of: subject
-            )
+            let requests = NodeAPI.Usage.Requests {
+                $0.operation = entry.operation
+                if entry.ending == "throttled" { $0.throttled = count - before }
+                if entry.ending == "systemErrors" { $0.systemErrors = count - before }
+            }
+            round.add(requests: requests, of: subject)
         }
     }
 }

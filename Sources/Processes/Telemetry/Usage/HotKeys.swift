@@ -1,5 +1,4 @@
-import CommandKit
-public import JSON
+public import ControlAPI
 public import Primitives
 
 /// What is known of the hottest keys of a table or an index, put together from nodes and times.
@@ -50,21 +49,20 @@ public struct HotKeys: Equatable, Sendable {
     public init() {}
 
     /// As a node tells them.
-    public init(_ json: JSONValue, _ rule: Rule) {
-        self.total = json.count("total")
-        self.othersMax = json.count("othersMax")
-        self.keyCount = json.count("keyCount")
-        for entry in json.list("keys") {
-            guard let text = entry["key"]?.string else { continue }
-            let (reads, writes) = (entry.count("reads"), entry.count("writes"))
+    public init(_ list: NodeAPI.Usage.Ranking, _ rule: Rule) {
+        self.total = list.total
+        self.othersMax = list.othersMax
+        self.keyCount = list.keyCount
+        for entry in list.keys {
+            let (text, reads, writes) = (entry.key, entry.reads ?? 0, entry.writes ?? 0)
             self.keys[text, default: Key(text: text)].merge(
                 Key(
                     text: text,
-                    partition: entry["partition"]?.int,
+                    partition: entry.partition,
                     reads: reads,
                     writes: writes,
                     least: reads &+ writes &* (rule.isOfAccesses ? 3 : 1),
-                    error: entry.count("error")
+                    error: entry.error ?? 0
                 )
             )
         }

@@ -1,5 +1,4 @@
-import CommandKit
-public import JSON
+public import ControlAPI
 public import Throttling
 
 /// A table, or one of its global indexes, in one region.
@@ -13,14 +12,6 @@ public struct UsageSubject: Hashable, Comparable {
     }
 }
 
-extension UsageSubject {
-    /// Of what a node of the region says; nil when that names no table.
-    init?(_ json: JSONValue, in region: String) {
-        guard let table = json["table"]?.string else { return nil }
-        self.init(region: region, table: table, index: json["index"]?.string)
-    }
-}
-
 /// How many values there were, their sum, and the least and the greatest of them.
 public struct UsageTally: Equatable {
     public private(set) var count: UInt64 = 0
@@ -29,8 +20,8 @@ public struct UsageTally: Equatable {
     public private(set) var max: UInt64 = 0
 
     /// Adds `[count, sum, least, greatest]`.
-    public mutating func add(_ json: JSONValue?) {
-        guard let four = json?.array?.compactMap(\.uint64), four.count == 4 else { return }
+    public mutating func add(_ four: [UInt64]?) {
+        guard let four, four.count == 4 else { return }
         self.merge(UsageTally(count: four[0], sum: four[1], min: four[2], max: four[3]))
     }
 
@@ -47,10 +38,10 @@ public struct Durations: Equatable {
     public private(set) var tally = UsageTally()
     public private(set) var histogram = LagHistogram()
 
-    public mutating func add(_ json: JSONValue?) {
-        guard let json else { return }
-        self.tally.add(json["tally"])
-        self.histogram.merge(LagHistogram(json: json["buckets"] ?? .null))
+    public mutating func add(_ durations: NodeAPI.Usage.Durations?) {
+        guard let durations else { return }
+        self.tally.add(durations.tally)
+        self.histogram.merge(LagHistogram(durations.buckets))
     }
 
     public mutating func merge(_ other: Durations) {
@@ -104,13 +95,13 @@ public struct RequestCounts: Equatable {
     public private(set) var systemErrors: UInt64 = 0
     public private(set) var conflicts: UInt64 = 0
 
-    public mutating func add(_ row: JSONValue) {
-        self.latencies.add(row["latencies"])
-        self.items.add(row["items"])
-        self.throttled &+= row.count("throttled")
-        self.failedConditions &+= row.count("failedConditions")
-        self.systemErrors &+= row.count("systemErrors")
-        self.conflicts &+= row.count("conflicts")
+    public mutating func add(_ row: NodeAPI.Usage.Requests) {
+        self.latencies.add(row.latencies)
+        self.items.add(row.items)
+        self.throttled &+= row.throttled ?? 0
+        self.failedConditions &+= row.failedConditions ?? 0
+        self.systemErrors &+= row.systemErrors ?? 0
+        self.conflicts &+= row.conflicts ?? 0
     }
 
     public mutating func merge(_ other: RequestCounts) {
@@ -161,33 +152,31 @@ public struct UsageCounts: Equatable {
     }
 
     /// Adds what a node has counted of a partition, or of the whole.
-    public mutating func add(cell: JSONValue) {
+    public mutating func add(cell: NodeAPI.Usage.Cell) {
         var own = UsageCounts()
-        own.reads.add(cell["reads"])
-        own.writes.add(cell["writes"])
-        own.replicated.add(cell["replicated"])
-        own.records.add(cell["records"])
-        own.recordBytes.add(cell["recordBytes"])
-        own.expired = cell.count("expired")
-        for throttles in cell.list("throttles") {
-            guard let use = CapacityUse(rawValue: UInt8(clamping: throttles.count("use"))),
-                let cause = ThrottleCause(rawValue: UInt8(clamping: throttles.count("cause")))
+        own.reads.add(cell.reads)
+        own.writes.add(cell.writes)
+        own.replicated.add(cell.replicated)
+        own.records.add(cell.records)
+        own.recordBytes.add(cell.recordBytes)
+        own.expired = cell.expired ?? 0
+        for throttles in cell.throttles {
+            guard let use = CapacityUse(rawValue: throttles.use),
+                let cause = ThrottleCause(rawValue: throttles.cause)
             else { continue }
-            own.throttles[ThrottleReason(use: use, cause: cause)] = throttles.count("count")
+            own.throttles[ThrottleReason(use: use, cause: cause)] = throttles.count
         }
-        for arrivals in cell.list("arrivals") {
-            guard let source = arrivals["source"]?.string else { continue }
-            own.receivedBytes[source] = arrivals.count("bytes")
-            own.lags[source, default: Durations()].add(arrivals["lags"])
+        for arrivals in cell.arrivals {
+            own.receivedBytes[arrivals.source] = arrivals.bytes
+            own.lags[arrivals.source, default: Durations()].add(arrivals.lags)
         }
         self.merge(own)
-        guard let place = cell["partition"]?.int else { return }
+        guard let place = cell.partition else { return }
         self.partitions[place, default: Consumption()].merge(own.consumption)
     }
 
-    public mutating func add(requests row: JSONValue) {
-        guard let operation = row["operation"]?.string else { return }
-        let kind = RequestCounts.Kind(operation: operation, verb: row["verb"]?.string)
+    public mutating func add(requests row: NodeAPI.Usage.Requests) {
+        let kind = RequestCounts.Kind(operation: row.operation, verb: row.verb)
         self.requests[kind, default: RequestCounts()].add(row)
     }
 

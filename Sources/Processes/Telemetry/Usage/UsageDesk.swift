@@ -1,8 +1,8 @@
 import ClusterProcesses
 public import CommandKit
+import ControlAPI
 import EventLoop
 import HTTPClient
-import JSON
 
 /// Collects what the nodes count, and passes each round on to those who keep something of it.
 ///
@@ -32,6 +32,8 @@ public final class UsageDesk {
     /// A round begins so long before a second is over, so that each period has its own.
     public nonisolated static let lead: UInt64 = 150_000_000
     private static let second: UInt64 = 1_000_000_000
+    /// In milliseconds.
+    private static let timeout: UInt64 = 1_500
 
     public private(set) var log: UsageLog
     public private(set) var totals = UsageTotals()
@@ -109,12 +111,17 @@ public final class UsageDesk {
         let at = TimeText.now
         let results = await self.http.gather(
             asked.map { self.question($0.node, withKeys) }
-                + [Self.request("/_atoll/usage", at: self.gatewayPort)]
+                + [
+                    GatewayAPI.usage.request(
+                        port: self.gatewayPort,
+                        timeoutMilliseconds: Self.timeout
+                    )
+                ]
         )
-        var answers: [Int: JSONValue] = [:]
+        var answers: [Int: NodeAPI.Usage] = [:]
         for (question, result) in zip(asked, results)
         where question.node.startedAt == question.startedAt {
-            answers[question.node.index] = result.okJSON
+            answers[question.node.index] = NodeAPI.usage.response(result)
         }
         let changed = await self.followCatalogs(nodes, answers, isAwaited: isAwaited)
 
@@ -126,8 +133,8 @@ public final class UsageDesk {
         for region in removed { self.listings[region] = nil }
         round.changed = changed.union(removed)
         for node in nodes { self.take(answers[node.index], of: node, into: &round) }
-        if case .success(let answer) = results.last, let json = answer.json {
-            self.gatewayErrors.take(json, into: &round)
+        if let errors = results.last.flatMap(GatewayAPI.usage.response) {
+            self.gatewayErrors.take(errors, into: &round)
         }
         (self.silent, self.heard) = (round.silent, round.heard)
         self.log.add(round)
@@ -136,16 +143,15 @@ public final class UsageDesk {
     }
 
     private func question(_ node: NodeProcess, _ withKeys: Bool) -> HTTPClient.Request {
-        let mark = self.bookmarks[node.index].map { "&boot=\($0.boot)&through=\($0.through)" }
-        let target = "/_atoll/usage?keys=\(withKeys ? 1 : 0)" + (mark ?? "")
-        return Self.request(target, at: node.port)
+        let mark = self.bookmarks[node.index]
+        let request = NodeAPI.UsageRequest {
+            ($0.keys, $0.boot, $0.through) = (withKeys, mark?.boot, mark?.through)
+        }
+        return NodeAPI.usage.request(request, port: node.port, timeoutMilliseconds: Self.timeout)
     }
 
-    private static func request(_ target: String, at port: UInt16) -> HTTPClient.Request {
-        HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: 1_500)
-    }
-
-    private func take(_ answer: JSONValue?, of node: NodeProcess, into round: inout UsageRound) {
+    private func take(_ answer: NodeAPI.Usage?, of node: NodeProcess, into round: inout UsageRound)
+    {
         var mark = self.bookmarks[node.index]
         var hasLost = false
         defer {
@@ -166,7 +172,7 @@ public final class UsageDesk {
             }
             return
         }
-        let boot = answer.count("boot")
+        let boot = answer.boot
         // The answer of a process whose successor has spoken meanwhile.
         guard boot >= mark?.boot ?? 0 else { return }
         if mark?.boot != boot {
@@ -174,25 +180,25 @@ public final class UsageDesk {
             mark = Bookmark(startedAt: node.startedAt, boot: boot)
         }
         round.heard.insert(node.region)
-        round.add(backfills: answer.list("backfills"), of: node.region)
-        for page in answer.list("pages") where page.count("number") > mark?.through ?? 0 {
-            mark?.through = page.count("number")
+        round.add(backfills: answer.backfills, of: node.region)
+        for page in answer.pages where page.number > mark?.through ?? 0 {
+            mark?.through = page.number
             round.add(page: page, of: node.region)
-            if page["hasGap"] == true { hasLost = true }
+            if page.hasGap { hasLost = true }
         }
     }
 
     /// Has the node with the latest catalog list its tables, in each region where that is new.
     private func followCatalogs(
         _ nodes: [NodeProcess],
-        _ answers: [Int: JSONValue],
+        _ answers: [Int: NodeAPI.Usage],
         isAwaited: Bool
     )
         async -> Set<String>
     {
         var latest: [String: (node: NodeProcess, version: UInt64)] = [:]
         for node in nodes {
-            guard let version = answers[node.index]?["catalogVersion"]?.uint64,
+            guard let version = answers[node.index]?.catalogVersion,
                 version > latest[node.region]?.version ?? 0
             else { continue }
             latest[node.region] = (node, version)
@@ -203,16 +209,16 @@ public final class UsageDesk {
                 && (isAwaited || listing.restsUntil < self.loop.now)
         }.map { $0.node }
         let results = await self.http.gather(
-            asked.map { Self.request("/_atoll/resources", at: $0.port) }
+            asked.map {
+                NodeAPI.resources.request(port: $0.port, timeoutMilliseconds: Self.timeout)
+            }
         )
         var changed: Set<String> = []
         for (node, result) in zip(asked, results) {
-            guard let json = result.okJSON else { continue }
-            let resources = json.list("resources").compactMap {
-                CapacityResource($0, in: node.region)
-            }
+            guard let list = NodeAPI.resources.response(result) else { continue }
+            let resources = list.resources.map { CapacityResource($0, in: node.region) }
             self.listings[node.region] = Listing(
-                catalogVersion: json.count("catalogVersion"),
+                catalogVersion: list.catalogVersion,
                 resources: resources,
                 places: Dictionary(zip(resources.map(\.subject), 0...)) { first, _ in first },
                 restsUntil: self.loop.now + UInt64(resources.count) * 2_000_000

@@ -1,5 +1,4 @@
-import CommandKit
-public import JSON
+public import ControlAPI
 
 /// What the nodes have counted since the round before.
 public struct UsageRound {
@@ -43,36 +42,31 @@ public struct UsageRound {
     }
 
     /// Adds what a node has counted between two questions.
-    public mutating func add(page: JSONValue, of region: String) {
-        if page.count("userErrors") > 0 {
-            self.userErrors[region, default: 0] &+= page.count("userErrors")
-        }
-        for cell in page.list("cells") {
-            guard let subject = UsageSubject(cell, in: region) else { continue }
+    public mutating func add(page: NodeAPI.Usage.Page, of region: String) {
+        if page.userErrors > 0 { self.userErrors[region, default: 0] &+= page.userErrors }
+        for cell in page.cells {
+            let subject = UsageSubject(region: region, table: cell.table, index: cell.index)
             self.counts[subject, default: UsageCounts()].add(cell: cell)
         }
-        for row in page.list("requests") {
-            guard let subject = UsageSubject(row, in: region) else { continue }
-            self.add(requests: row, of: subject)
+        for row in page.requests {
+            self.add(requests: row, of: UsageSubject(region: region, table: row.table))
         }
-        for list in page.list("rankings") {
-            guard let subject = UsageSubject(list, in: region),
-                let rule = list["rule"]?.string.flatMap(HotKeys.Rule.init)
-            else { continue }
-            let name = list["insightRule"]?.string
-            let ranking = Ranking(subject: subject, rule: rule, insightRule: name)
+        for list in page.rankings {
+            guard let rule = HotKeys.Rule(rawValue: list.rule) else { continue }
+            let subject = UsageSubject(region: region, table: list.table, index: list.index)
+            let ranking = Ranking(subject: subject, rule: rule, insightRule: list.insightRule)
             self.keys[ranking, default: HotKeys()].merge(HotKeys(list, rule))
         }
     }
 
-    public mutating func add(requests row: JSONValue, of table: UsageSubject) {
+    public mutating func add(requests row: NodeAPI.Usage.Requests, of table: UsageSubject) {
         self.counts[table, default: UsageCounts()].add(requests: row)
     }
 
-    public mutating func add(backfills: [JSONValue], of region: String) {
+    public mutating func add(backfills: [NodeAPI.Usage.Backfill], of region: String) {
         for share in backfills {
-            guard let subject = UsageSubject(share, in: region) else { continue }
-            self.backfills[subject, default: 0] &+= share.count("millionths")
+            let subject = UsageSubject(region: region, table: share.table, index: share.index)
+            self.backfills[subject, default: 0] &+= share.millionths
         }
     }
 }
