@@ -77,7 +77,9 @@ public struct DaxPlan: Equatable, Sendable {
         DaxClusterStatus {
             ($0.name, $0.region, $0.origin) = (self.name, self.region, self.origin.rawValue)
             ($0.port, $0.bytesMax) = (self.port, self.settings.bytesMax)
-            ($0.url, $0.endpoint) = ("dax://127.0.0.1:\(self.port)", "http://127.0.0.1:\(self.port)")
+            ($0.url, $0.endpoint) = (
+                "dax://127.0.0.1:\(self.port)", "http://127.0.0.1:\(self.port)"
+            )
             $0.itemLifetimeNs = self.settings.itemLifetime
             $0.pageLifetimeNs = self.settings.pageLifetime
             $0.nodes = self.nodes.map(\.status)
@@ -107,7 +109,9 @@ public struct DaxPlan: Equatable, Sendable {
 
 extension DaxPlan.Node {
     public var status: DaxClusterStatus.Node {
-        .init { ($0.place, $0.name, $0.zone, $0.port) = (self.place, self.name, self.zone, self.port) }
+        .init {
+            ($0.place, $0.name, $0.zone, $0.port) = (self.place, self.name, self.zone, self.port)
+        }
     }
 
     var json: JSONValue {

@@ -60,7 +60,10 @@ extension ChangeStatus {
     public func result(_ style: TextStyle) -> String {
         var text = self.failures.map { "  " + style.red($0) + "\n" }.joined()
         for moves in self.moves where moves.replicas != 0 { text += "  \(self.text(of: moves))\n" }
-        var table = ReportTable(indent: 2, headings: ["node", "replicas before", "now", "leads", ""])
+        var table = ReportTable(
+            indent: 2,
+            headings: ["node", "replicas before", "now", "leads", ""]
+        )
         for node in self.nodes {
             table.row([
                 .plain(node.name), .count(node.before), .count(node.replicas), .count(node.leads),
@@ -69,14 +72,16 @@ extension ChangeStatus {
         }
         if !self.nodes.isEmpty { text += "\n" + table.rendered(style) + "\n" }
         for proof in self.proof {
-            text += "  \(proof.ok ? style.green("✓") : style.red("✗")) \(proof.what): \(proof.after)"
+            text +=
+                "  \(proof.ok ? style.green("✓") : style.red("✗")) \(proof.what): \(proof.after)"
             text += proof.ok ? "\n" : "; expected: \(proof.expected)\n"
         }
         return text + "\(self.title): \(self.outcome(style))\n"
     }
 
     private func text(of moves: Moves) -> String {
-        let text = "\(moves.region): \(moves.share(moves.moved)) moved, \(Figures.bytes(moves.bytes))"
+        let text =
+            "\(moves.region): \(moves.share(moves.moved)) moved, \(Figures.bytes(moves.bytes))"
         guard !self.resumed else { return text + ", since the cluster started" }
         return text + "; planned: \(moves.byRing), \(moves.idealText)"
             + (moves.undone == 0 ? "" : "; \(Figures.count(moves.undone, "move")) rolled back")

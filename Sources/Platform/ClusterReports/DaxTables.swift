@@ -39,8 +39,8 @@ public struct DaxTables {
                     .plain(index == 0 ? Self.title(cluster) : ""),
                     .plain(node.name), Self.state(node),
                     .plain(node.status?.role ?? "–"), .count(node.pid), .count(node.port),
-.count(node.status?.items),
-.number(node.status.map { Figures.duration($0.uptimeNs) } ?? "–"),
+                    .count(node.status?.items),
+                    .number(node.status.map { Figures.duration($0.uptimeNs) } ?? "–"),
                 ])
             }
         }

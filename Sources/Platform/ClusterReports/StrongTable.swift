@@ -157,7 +157,9 @@ public struct StrongTable: Sendable {
                 $0.entriesBehind = behind?.reduce(0, +)
             }
         }
-        return .init { ($0.table, $0.partitions, $0.regions) = (self.name, self.partitionCount, regions) }
+        return .init {
+            ($0.table, $0.partitions, $0.regions) = (self.name, self.partitionCount, regions)
+        }
     }
 
     /// Renders the ``status`` of all tables.

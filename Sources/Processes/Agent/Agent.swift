@@ -19,7 +19,6 @@ import Topology
     private static let calmTicks = 10
     /// While too few have confirmed its list of founders, it asks again every so many.
     private static let doubtTicks = 20
-    
 
     private let loop: EventLoop
     private let settings: AgentSettings
@@ -62,7 +61,7 @@ import Topology
                 try self.loop.onSignal(signal) { self.isStopping = true }
             }
             server = try HTTPServer(self.loop, port: self.settings.port) {
-                .control(await router.answer($0))
+                await router.respond(to: $0)
             }
         } catch {
             throw ClusterError(error.description, hint: "")
@@ -234,7 +233,8 @@ import Topology
         var router = Router()
         router.add(AgentAPI.report) { _, _ in self.report }
         router.add(AgentAPI.keys) { _, _ in self.folder.keys }
-        router.add(AgentAPI.noteStart) { (start, _) throws(APIError) in try self.starts.take(start) }
+        router.add(AgentAPI.noteStart) { (start, _) throws(APIError) in try self.starts.take(start)
+        }
         let invalid = APIError(400, "cannot parse the command; check that the Atoll versions match")
         router.add(AgentAPI.order, invalid: { _ in invalid }) { (order, _) async throws(APIError) in
             try await self.take(order)
@@ -243,7 +243,9 @@ import Topology
     }
 
     private func take(_ order: AgentOrder) async throws(APIError) -> AgentReport {
-        guard order.shape == self.settings.shape else { throw APIError(409, AgentReport.otherShape) }
+        guard order.shape == self.settings.shape else {
+            throw APIError(409, AgentReport.otherShape)
+        }
         var problem: String?
         switch self.obedience.take(order, now: self.loop.now) {
         case .refuse(let other): throw APIError(409, AgentReport.otherSupervisor + other)

@@ -47,8 +47,8 @@ import Topology
         guard let start = folder.start else { return }
         let own = self.settings.node
         let word = AgentAPI.Start {
-($0.node, $0.disk, $0.start) = (own.name, folder.word.disk, UInt64(start))
-}
+            ($0.node, $0.disk, $0.start) = (own.name, folder.word.disk, UInt64(start))
+        }
         if word != self.word {
             let ports = self.settings.agentPorts
             let others = self.settings.region.filter { $0 != Int(own.id.index) }

@@ -10,32 +10,31 @@ import Testing
         _ whole: Int?,
         bytes: Int = 40,
         heldBy: [String] = [],
-        leaderless: JSONValue? = nil
-    ) -> JSONValue {
-        let own: JSONValue =
-            whole.map {
-                [
-                    "placed": 4, "whole": .integer($0), "bytes": .integer(bytes),
-                    "bytesWhole": .integer(bytes / 4 * $0),
-                ]
-            } ?? .null
-        return [
-            "nodes": [
-                [
-                    "name": "us-a", "region": "us", "copies": own,
-                    "heldBy": .array(heldBy.map { .string($0) }),
-                ],
-                ["name": "us-b", "region": "us", "copies": .null, "heldBy": ["f9"]],
-            ],
-            "leaderless": .array(leaderless.map { [$0] } ?? []),
-        ]
+        leaderless: String? = nil,
+        isLost: Bool = false
+    ) -> CopyStatus {
+        var node = CopyStatus.Node { ($0.name, $0.region, $0.heldBy) = ("us-a", "us", heldBy) }
+        if let whole {
+            node.copies = RebuildProgress {
+                ($0.placed, $0.whole) = (4, whole)
+                ($0.bytes, $0.bytesWhole) = (UInt64(bytes), UInt64(bytes / 4 * whole))
+            }
+        }
+        let other = CopyStatus.Node { ($0.name, $0.region, $0.heldBy) = ("us-b", "us", ["f9"]) }
+        var status = CopyStatus { $0.nodes = [node, other] }
+        if let leaderless {
+            status.leaderless = [
+                .init { ($0.region, $0.text, $0.lost) = ("us", leaderless, isLost) }
+            ]
+        }
+        return status
     }
 
     /// What is said at each second, and how it ends.
-    private func stage(_ answers: [(at: UInt64, json: JSONValue)]) -> RefillProgress.Stage {
+    private func stage(_ answers: [(at: UInt64, status: CopyStatus)]) -> RefillProgress.Stage {
         var progress = RefillProgress(of: ["us-a"], now: 0)
-        for (at, json) in answers {
-            let stage = progress.take(json, now: .seconds(at))
+        for (at, status) in answers {
+            let stage = progress.take(status, now: .seconds(at))
             guard stage == .underWay else { return stage }
         }
         return .underWay
@@ -63,26 +62,26 @@ import Testing
         let silent = self.copies(nil)
         #expect(self.stage([(1, silent), (4, silent)]) == .underWay)
         #expect(self.stage([(1, silent), (7, silent)]) == .stuck(["us-a does not respond"]))
-        let election = self.copies(1, leaderless: ["region": "us", "text": "no leader"])
+        let election = self.copies(1, leaderless: "no leader")
         #expect(self.stage([(1, election), (5, election), (6, self.copies(4))]) == .whole)
         #expect(self.stage([(1, election), (7, election)]) == .stuck(["no leader"]))
-        let lost = self.copies(1, leaderless: ["region": "us", "text": "gone", "lost": true])
+        let lost = self.copies(1, leaderless: "gone", isLost: true)
         #expect(self.stage([(1, lost)]) == .stuck(["gone"]))
     }
 
     @Test("what clients write meanwhile is no progress, and a node that answers anew is")
     func writes() {
-        let election: JSONValue = ["region": "us", "text": "no leader"]
+        let election = "no leader"
         let growing = (1...7).map { second in
             (
                 at: UInt64(second),
-                json: self.copies(1, bytes: 40 + 4 * second, leaderless: election)
+                status: self.copies(1, bytes: 40 + 4 * second, leaderless: election)
             )
         }
         #expect(self.stage(growing) == .stuck(["no leader"]))
         #expect(self.stage(Array(growing.dropLast())) == .underWay)
-        let back = [(at: UInt64(5), json: self.copies(nil)), (at: 6, json: growing[0].json)]
-        #expect(self.stage(back + [(at: 10, json: growing[6].json)]) == .underWay)
+        let back = [(at: UInt64(5), status: self.copies(nil)), (at: 6, status: growing[0].status)]
+        #expect(self.stage(back + [(at: 10, status: growing[6].status)]) == .underWay)
     }
 
     @Test("a fault that did not end well fails, unless force gave up what is lost")

@@ -1,6 +1,7 @@
 import ClusterCommands
 import ClusterReports
 import CommandKit
+import ControlAPI
 import FaultModel
 import JSON
 import Testing
@@ -10,48 +11,41 @@ private struct Region {
     /// By node, the partitions in which it calls itself leader, with their terms; nil for one that
     /// does not answer.
     var leads: [[Int: Int]?]
-    var unled: [Int] = []
-    var outage: JSONValue = .null
+    var unled: [UInt64] = []
+    var outage: String?
     var wiped: Set<Int> = []
 
-    private func partition(_ id: Int, _ term: Int?, _ node: Int) -> JSONValue {
-        [
-            "id": .integer(id), "role": term == nil ? "follower" : "leader",
-            "leader": .string("r-\(node)"), "term": .integer(term ?? 9), "commit": 8, "applied": 8,
+    private func partition(_ id: Int, _ term: Int?, _ node: Int) -> NodeAPI.Status.Partition {
+        .init {
+            ($0.id, $0.role) = (UInt64(id), term == nil ? "follower" : "leader")
+            ($0.leader, $0.term, $0.bytes) = ("r-\(node)", UInt64(term ?? 9), 5)
             // A follower may count something else.
-            "items": .integer(term == nil ? 7_777 : 10 * id), "bytes": 5,
-        ]
+            $0.items = term == nil ? 7_777 : 10 * id
+        }
     }
 
-    var json: JSONValue {
-        let nodes = self.leads.enumerated().map { node, leads -> JSONValue in
-            let tables: JSONValue? = leads.map { leads in
-                [
-                    [
-                        "name": "notes", "status": "ACTIVE", "waitsFor": [],
-                        "partitions": .array((1...4).map { self.partition($0, leads[$0], node) }),
-                    ]
-                ]
+    var status: ClusterStatus.Region {
+        let nodes = self.leads.enumerated().map { index, leads in
+            var node = ClusterStatus.Node {
+                ($0.name, $0.state, $0.standing) = ("r-\(index)", "dead", "member")
             }
-            return [
-                "name": .string("r-\(node)"), "port": 8100, "pid": tables == nil ? .null : 5,
-                "state": tables == nil ? "dead" : "ready", "lastExit": "killed by signal 9",
-                "wiped": .bool(self.wiped.contains(node)),
-                "report": tables.map { ["tables": $0, "disk": "ok"] } ?? .null,
-            ]
+            (node.lastExit, node.wiped) = ("killed by signal 9", self.wiped.contains(index))
+            guard let leads else { return node }
+            var table = NodeAPI.Status.Table { ($0.name, $0.status) = ("notes", "ACTIVE") }
+            table.partitions = (1...4).map { self.partition($0, leads[$0], index) }
+            node.state = "ready"
+            node.report = NodeAPI.Status { ($0.tables, $0.disk) = ([table], "ok") }
+            return node
         }
-        return [
-            "name": "r", "nodes": .array(nodes), "outage": self.outage, "tables": ["notes"],
-            "unled": .array(self.unled.map { .integer($0) }),
-        ]
+        return .init {
+            ($0.name, $0.nodes, $0.tables) = ("r", nodes, ["notes"])
+            ($0.outage, $0.unled) = (self.outage, self.unled)
+        }
     }
 
     /// The lines of `atoll status`, without runs of blanks.
     var lines: [String] {
-        let status: JSONValue = [
-            "cluster": "c", "phase": "degraded", "uptimeMs": 5, "regions": [self.json],
-            "gateway": ["state": "ready", "port": 8000],
-        ]
+        let status = ClusterStatus { ($0.regions, $0.gateway.state) = ([self.status], "ready") }
         return StatusView(status, .plain).text.split(separator: "\n").map {
             $0.split(separator: " ").joined(separator: " ")
         }
@@ -79,27 +73,30 @@ private struct Region {
 
     @Test("of two that lead a partition the later one counts")
     func twice() throws {
-        let region = Region(leads: [[1: 3, 2: 3, 3: 3, 4: 3], [1: 5], [:]]).json
+        let region = Region(leads: [[1: 3, 2: 3, 3: 3, 4: 3], [1: 5], [:]]).status
         let report = try #require(TableReport.all(in: region).first)
         #expect(report.items == .exact(100) && report.led == 4)
-        #expect(report.partitions.first?.lead?["leader"] == "r-1")
+        #expect(report.partitions.first?.lead?.leader == "r-1")
     }
 
     @Test("of tables and their partitions the latest catalog tells")
     func oldCatalog() throws {
-        func node(version: Int, _ tables: [(name: String, partition: Int)]) -> JSONValue {
-            let tables = tables.map { name, id -> JSONValue in
-                let partition: JSONValue = [
-                    "id": .integer(id), "role": "leader", "items": .integer(id),
-                ]
-                return ["name": .string(name), "status": "ACTIVE", "partitions": [partition]]
+        func node(version: UInt64, _ tables: [(name: String, partition: Int)]) -> ClusterStatus.Node
+        {
+            let tables = tables.map { name, id in
+                let partition = NodeAPI.Status.Partition {
+                    ($0.id, $0.role, $0.items) = (UInt64(id), "leader", id)
+                }
+                return NodeAPI.Status.Table { ($0.name, $0.partitions) = (name, [partition]) }
             }
-            return [
-                "report": ["catalog": ["version": .integer(version)], "tables": .array(tables)]
-            ]
+            return .init {
+                $0.report = .init { ($0.catalog.version, $0.tables) = (version, tables) }
+            }
         }
-        let old = node(version: 5, [("again", 1), ("gone", 2)])
-        let reports = TableReport.all(in: ["nodes": [old, node(version: 8, [("again", 3)])]])
+        let nodes = [
+            node(version: 5, [("again", 1), ("gone", 2)]), node(version: 8, [("again", 3)]),
+        ]
+        let reports = TableReport.all(in: ClusterStatus.Region { $0.nodes = nodes })
         #expect(reports.map(\.name) == ["again"] && reports.map(\.items) == [.exact(3)])
     }
 

@@ -1,3 +1,5 @@
+import ClusterReports
+import ControlAPI
 import Primitives
 import Testing
 

@@ -1,4 +1,5 @@
 import Agent
+import ControlAPI
 import Primitives
 import Supervisor
 import Testing
@@ -8,9 +9,7 @@ struct ObedienceTests {
     private static func order(_ from: String, _ sequence: UInt64, _ deed: AgentOrder.Deed? = nil)
         -> AgentOrder
     {
-        var order = AgentOrder(from: from, shape: "", sequence: sequence)
-        order.deed = deed
-        return order
+        AgentOrder { ($0.supervisor, $0.sequence, $0.deed) = (from, sequence, deed) }
     }
 
     @Test("an order that comes after a later one is void, also after its supervisor has left")

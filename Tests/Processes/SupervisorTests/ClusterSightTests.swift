@@ -1,6 +1,6 @@
 import ClusterFiles
 import ClusterReports
-import JSON
+import ControlAPI
 import Primitives
 import Supervisor
 import Testing
@@ -19,15 +19,15 @@ import Testing
         (filling.placed, filling.whole) = (5, 5)
         return ClusterSight(
             [("a", "b"), ("b", "a")].map { name, other in
-                var json = program.json
-                json["agreed"] = .array([["node": .string(other), "format": 10]])
-                json["refusals"] = 1
-                json["lastRefusal"] = "closed a stream"
-                return .init(
-                    name,
-                    report: ["ready": true, "pid": 7, "program": json],
-                    filling: filling
-                )
+                var report = NodeAPI.Status {
+                    ($0.ready, $0.pid, $0.program.build) = (true, 7, program.build)
+                }
+                report.program.formats.oldest = program.formats.oldest
+                report.program.formats.written = program.formats.written
+                report.program.formats.newest = program.formats.newest
+                report.program.agreed = [.init { ($0.node, $0.format) = (other, 10) }]
+                (report.program.refusals, report.program.lastRefusal) = (1, "closed a stream")
+                return .init(name, report: report, filling: filling)
             }
         )
     }
@@ -37,9 +37,9 @@ import Testing
         let cases: [(String, (inout ClusterSight) -> Void)] = [
             ("a is not running: exit status 1", { $0.nodes[0].end = "exit status 1" }),
             ("a does not respond", { $0.nodes[0].report = nil }),
-            ("a cannot write: full", { $0.nodes[0].report?["diskError"] = "full" }),
-            ("a has no catalog leader", { $0.nodes[0].report?["ready"] = false }),
-            ("a has not negotiated a format with b", { $0.nodes[0].report?["program"] = nil }),
+            ("a cannot write: full", { $0.nodes[0].report?.diskError = "full" }),
+            ("a has no catalog leader", { $0.nodes[0].report?.ready = false }),
+            ("a has not negotiated a format with b", { $0.nodes[0].report?.program.agreed = [] }),
             ("east has 2 partitions without a leader", { $0.unled = [("east", 2), ("west", 0)] }),
             ("b has not caught up: 4 of 5 replicas in sync", { $0.nodes[1].filling?.whole = 4 }),
             ("b has not caught up: no replica status", { $0.nodes[1].filling = nil }),
@@ -67,8 +67,8 @@ import Testing
     @Test("a stream that was refused since, by the same process or a new one") func refusals() {
         var later = self.sight()
         #expect(later.refusals(since: self.sight()) == [])
-        later.nodes[0].report?["pid"] = 8
-        later.nodes[1].report?["program"]?["refusals"] = 2
+        later.nodes[0].report?.pid = 8
+        later.nodes[1].report?.program.refusals = 2
         #expect(later.refusals(since: self.sight()) == ["a closed a stream", "b closed a stream"])
     }
 }

@@ -2,13 +2,14 @@ import ClusterCommands
 import ClusterProcesses
 import ClusterReports
 import CommandKit
+import ControlAPI
 import JSON
 import Supervisor
 import Testing
 
 @Suite("A node is ready when it serves and holds everything") struct NodeStateTests {
-    private func report(ready: Bool = true, disk: String = "ok") -> JSONValue {
-        ["ready": .bool(ready), "disk": .string(disk)]
+    private func report(ready: Bool = true, disk: String = "ok") -> NodeAPI.Status {
+        .init { ($0.ready, $0.disk) = (ready, disk) }
     }
 
     @Test("whose disk is full answers errors, and is not ready")
@@ -16,7 +17,6 @@ import Testing
         let full = self.report(disk: "full")
         #expect(NodeState(phase: "ready", report: full).text == "disk full")
         #expect(NodeState(phase: "ready", report: self.report(disk: "fails")).text == "disk fails")
-        #expect(NodeState.isStalled(full) && !NodeState.isStalled(self.report()))
     }
 
     @Test("who lost his disk is refilled until he was seen whole, also when nobody can tell")
@@ -54,40 +54,37 @@ import Testing
 
     @Test("how far a refill is, or that nobody knows")
     func figures() {
-        func line(_ copies: JSONValue) -> String {
-            let node: JSONValue = ["name": "r-a", "state": "refilling", "copies": copies]
-            let status: JSONValue = ["regions": [["name": "r", "nodes": [node]]]]
-            return StatusView(status, .plain).text
+        func line(_ copies: RebuildProgress?) -> String {
+            let node = ClusterStatus.Node { ($0.state, $0.copies) = ("refilling", copies) }
+            return StatusView(.init { $0.regions = [.init { $0.nodes = [node] }] }, .plain).text
         }
-        #expect(line(["whole": 5, "placed": 9]).contains("rebuilding: 5 of 9"))
-        #expect(line(["whole": 0, "placed": 0]).contains("rebuilding: ?"))
-        #expect(line(.null).contains("rebuilding: ?"))
+        #expect(line(.init { ($0.whole, $0.placed) = (5, 9) }).contains("rebuilding: 5 of 9"))
+        #expect(line(RebuildProgress()).contains("rebuilding: ?"))
+        #expect(line(nil).contains("rebuilding: ?"))
     }
 }
 
 @Suite("The word for a cluster fits the count of its nodes") struct ClusterWordTests {
     private func word(
-        _ states: [JSONValue],
-        gateway: JSONValue = "ready",
-        outage: JSONValue = .null,
+        _ states: [String],
+        gateway: String = "ready",
+        outage: String? = nil,
         isImpaired: Bool = false
     ) -> String {
-        let nodes = states.map { state -> JSONValue in
-            // Whatever a node says of itself meanwhile.
-            ["state": state, "report": ["ready": true]]
+        // What a node reports of itself does not count.
+        let report = NodeAPI.Status { $0.ready = true }
+        let nodes = states.map { state in
+            ClusterStatus.Node { ($0.state, $0.report) = (state, report) }
         }
-        return ClusterWord.text(
-            phase: "ready",
-            regions: [["outage": outage, "nodes": .array(nodes)]],
-            gateway: ["state": gateway],
-            isImpaired: isImpaired
-        )
+        let region = ClusterStatus.Region { ($0.outage, $0.nodes) = (outage, nodes) }
+        let status = ClusterStatus { ($0.regions, $0.gateway.state) = ([region], gateway) }
+        return ClusterWord.text(phase: "ready", of: status, isImpaired: isImpaired)
     }
 
     @Test("it is ready when every node is, and degraded while one is refilled")
     func word() {
         #expect(self.word(["ready", "ready"]) == "ready")
-        for state: JSONValue in ["refilling", "dead", "silent", "disk full", "leaderless"] {
+        for state in ["refilling", "dead", "silent", "disk full", "leaderless"] {
             #expect(self.word(["ready", state]) == "degraded", "\(state)")
         }
         #expect(self.word(["ready"], gateway: "dead") == "degraded")

@@ -1,5 +1,5 @@
 import ClusterReports
-import JSON
+import ControlAPI
 import Telemetry
 import Testing
 
@@ -7,57 +7,52 @@ import Testing
 private enum Answers {
     /// A node that leads nothing but what is given.
     static func node(
-        _ incarnation: Int,
-        groups: [Int] = [0, 5, 7],
-        led: [Int] = [],
-        refills: [JSONValue] = [],
-        accounts: [JSONValue] = [],
-        endangered: [JSONValue] = []
-    ) -> JSONValue {
-        [
-            "incarnation": .integer(incarnation),
-            "catalogVersion": .integer(incarnation == 0 ? 0 : 9),
-            "groups": .array(groups.map { .integer($0) }), "led": .array(led.map { .integer($0) }),
-            "refills": .array(refills), "accounts": .array(accounts),
-            "endangered": [
-                "count": .integer(endangered.count), "groups": .array(endangered),
-            ],
-        ]
+        _ incarnation: UInt32,
+        groups: [UInt64] = [0, 5, 7],
+        led: [UInt64] = [],
+        refills: [NodeAPI.Copies.Refill] = [],
+        accounts: [NodeAPI.Copies.Account] = [],
+        endangered: [NodeAPI.Copies.Group] = []
+    ) -> NodeAPI.Copies {
+        .init {
+            ($0.incarnation, $0.catalogVersion) = (incarnation, incarnation == 0 ? 0 : 9)
+            ($0.groups, $0.led, $0.refills, $0.accounts) = (groups, led, refills, accounts)
+            $0.endangered = .init { ($0.count, $0.groups) = (endangered.count, endangered) }
+        }
     }
 
-    static func refill(_ node: String, _ incarnation: Int, whole: Int, of led: Int) -> JSONValue {
-        [
-            "node": .string(node), "incarnation": .integer(incarnation), "placed": 3,
-            "whole": .integer(whole), "refilling": .integer(led - whole),
-            "bytes": .integer(led * 10), "bytesWhole": .integer(whole * 10),
-        ]
+    static func refill(_ node: String, _ incarnation: UInt32, whole: Int, of led: Int)
+        -> NodeAPI.Copies.Refill
+    {
+        .init {
+            ($0.node, $0.incarnation) = (node, incarnation)
+            ($0.placed, $0.whole, $0.refilling) = (3, whole, led - whole)
+            ($0.bytes, $0.bytesWhole) = (UInt64(led * 10), UInt64(whole * 10))
+        }
     }
 
     /// What a node knows of a group; voters as `[(node, incarnation)]`.
     static func account(
-        _ id: Int,
+        _ id: UInt64,
         _ voters: [(String, Int)],
-        silent milliseconds: Int = 5_000,
-        isHeld: Bool = true,
+        silent milliseconds: UInt64 = 5_000,
         leader: String? = nil
-    ) -> JSONValue {
-        [
-            "id": .integer(id), "name": .string(id == 0 ? "the catalog" : "music \(id)"),
-            "leader": leader.map { .string($0) } ?? .null,
-            "silentMs": leader == nil && isHeld ? .integer(milliseconds) : .null,
-            "held": .bool(isHeld),
-            "voters": .array(
-                voters.map { ["node": .string($0.0), "incarnation": .integer($0.1)] }
-            ),
-        ]
+    ) -> NodeAPI.Copies.Account {
+        .init {
+            ($0.id, $0.name) = (id, id == 0 ? "the catalog" : "music \(id)")
+            ($0.leader, $0.silentMs, $0.held) = (leader, leader == nil ? milliseconds : nil, true)
+            $0.voters = voters.map { node, life in
+                .init { ($0.node, $0.incarnation) = (node, UInt32(life)) }
+            }
+        }
     }
 
-    /// Of as many nodes as there are answers; `.null` for one that gives none.
-    static func report(_ answers: [JSONValue]) -> CopyReport {
+    /// Of as many nodes as there are answers; nil for one that gives none.
+    static func report(_ answers: [NodeAPI.Copies?]) -> CopyReport {
         let nodes = ["r-a", "r-b", "r-c"]
         var report = CopyReport(members: nodes.map { ($0, "r") })
-        for (node, answer) in zip(nodes, answers) where answer != .null {
-            report.take(answer, of: node)
+        for (node, answer) in zip(nodes, answers) {
+            if let answer { report.take(answer, of: node) }
         }
         return report
     }
@@ -121,20 +116,20 @@ private enum Answers {
         #expect(Answers.report([Answers.node(0), Answers.node(0), Answers.node(0)]).isDead("r"))
         // One that does not answer may have its disk.
         #expect(!Answers.report([Answers.node(0), Answers.node(0)]).isDead("r"))
-        #expect(!Answers.report([.null, Answers.node(0), rest]).isDead("r"))
+        #expect(!Answers.report([nil, Answers.node(0), rest]).isDead("r"))
     }
 
     @Test("what was on disks that were erased is lost, although their nodes are dead")
     func erased() {
         let accounts = [Answers.account(0, self.first, silent: 1)]
         let one = Answers.node(1, groups: [0], accounts: accounts)
-        var report = Answers.report([.null, .null, one])
+        var report = Answers.report([nil, nil, one])
         #expect(LeaderlessGroups.told(of: report.leaderless).isEmpty && !report.isDead("r"))
         report.erased = ["r-a"]
         #expect(!report.isDead("r"), "a majority may have its disks")
         report.erased = ["r-a", "r-b"]
         #expect(report.isDead("r") && report.leaderless[0].lostDisks == ["r-a", "r-b"])
-        var none = Answers.report([.null, .null, .null])
+        var none = Answers.report([nil, nil, nil])
         #expect(none.leaderless.isEmpty)
         none.erased = ["r-a", "r-b", "r-c"]
         #expect(none.isDead("r") && none.leaderless.map(\.name) == ["the catalog"])
@@ -145,7 +140,7 @@ private enum Answers {
     func leased() {
         let accounts = [0, 5, 7].map { Answers.account($0, self.first, silent: 1) }
         var report = Answers.report([
-            .null, .null, Answers.node(1, led: [0, 5], accounts: accounts),
+            nil, nil, Answers.node(1, led: [0, 5], accounts: accounts),
         ])
         #expect(report.doubted(in: "r") == [7])
         report.erased = ["r-a"]
@@ -155,7 +150,7 @@ private enum Answers {
     }
 
     @Test("many that are lost for one reason are told in one line") func toldTogether() {
-        let ids = Array(1...12)
+        let ids = Array(UInt64(1)...12)
         let rest = Answers.node(
             1,
             groups: ids,
@@ -164,7 +159,9 @@ private enum Answers {
         let empty = Answers.node(2, groups: ids)
         let report = Answers.report([empty, empty, rest])
         let told = LeaderlessGroups.told(of: report.leaderless)
-        #expect(told.count == 1 && told[0].isLost && told[0].json("atoll up")["count"] == 12)
+        #expect(
+            told.count == 1 && told[0].isLost && told[0].status(renewal: "atoll up").count == 12
+        )
         #expect(
             told.first?.text.hasPrefix("r: music 1, music 2, music 3") == true
                 && told.first?.text.contains("and 4 more are permanently lost") == true
@@ -177,7 +174,12 @@ private enum Answers {
     private func told(_ names: String...) -> [LeaderlessGroups] {
         LeaderlessGroups.told(
             of: names.enumerated().map { place, name in
-                var group = LeaderlessGroup(region: "r", id: place + 1, name: name, members: [])
+                var group = LeaderlessGroup(
+                    region: "r",
+                    id: UInt64(place + 1),
+                    name: name,
+                    members: []
+                )
                 group.isLost = true
                 group.lostDisks = place == 0 ? ["r-a", "r-b"] : ["r-b"]
                 return group
@@ -213,13 +215,14 @@ private enum Answers {
     private let voters = [("r-a", 1), ("r-b", 1), ("r-c", 1)]
 
     @Test("a leader names what it would lose, and why") func endangered() {
-        let group: JSONValue = [
-            "id": 5, "name": "music 5", "items": 40, "changing": false, "left": 1, "needed": 2,
-            "lacking": [["node": "r-a", "condition": "refilling"]],
-        ]
+        let group = NodeAPI.Copies.Group {
+            ($0.id, $0.name, $0.items, $0.left, $0.needed) = (5, "music 5", 40, 1, 2)
+            $0.lacking = [.init { ($0.node, $0.condition) = ("r-a", "refilling") }]
+        }
+        let other = NodeAPI.Copies.Group { ($0.id, $0.name) = (7, "music 7") }
         let report = Answers.report([
             Answers.node(2),
-            Answers.node(1, led: [0, 5, 7], endangered: [group, ["id": 7, "name": "music 7"]]),
+            Answers.node(1, led: [0, 5, 7], endangered: [group, other]),
             Answers.node(1),
         ])
         let losses = report.losses(without: ["r-b"])
@@ -236,14 +239,14 @@ private enum Answers {
         ])
         let losses = report.losses(without: ["r-b"])
         #expect(losses.groups.map(\.reason) == ["its leader does not respond"])
-        let silent = Answers.report([.null, .null, .null]).losses(without: ["r-b"])
+        let silent = Answers.report([nil, nil, nil]).losses(without: ["r-b"])
         #expect(silent.groups.map(\.reason) == ["no node in the region responds"])
     }
 
     @Test("a group that has no copy there is none of its business") func elsewhere() {
         let accounts = [Answers.account(7, [("r-c", 1)])]
         let report = Answers.report([
-            Answers.node(1, led: [0, 5], accounts: accounts), Answers.node(1), .null,
+            Answers.node(1, led: [0, 5], accounts: accounts), Answers.node(1), nil,
         ])
         #expect(report.losses(without: ["r-b"]).isEmpty)
         #expect(!report.losses(without: ["r-c"]).isEmpty)

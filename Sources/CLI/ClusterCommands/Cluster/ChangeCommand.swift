@@ -25,18 +25,23 @@ struct ChangeCommand {
         let name = self.command.spec.verb
         guard name != "wait" else {
             if let change = try self.client.call(SupervisorAPI.change).value {
- return try self.follow(change, of: [:])
- }
+                return try self.follow(change, of: [:])
+            }
             self.show("no changes since the cluster started\n", ["change": .null])
             return ExitCode.done
         }
-        let (plan, json) = try self.submit(name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange)
+        let (plan, json) = try self.submit(
+            name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange
+        )
         let text = plan.text(self.console.style)
         if let refusal = plan.refusals.first {
             let isOfFile = name == "plan" || name == "apply"
             self.show(isOfFile ? text + plan.refusalText(self.console.style) : "", json)
             guard isOfFile else { throw ClusterError(refusal.reason, hint: refusal.wayOut) }
-            throw ClusterError(name == "plan" ? "this plan cannot be applied" : "nothing was changed", hint: "")
+            throw ClusterError(
+                name == "plan" ? "this plan cannot be applied" : "nothing was changed",
+                hint: ""
+            )
         }
         guard name != "plan", let change = plan.change else {
             self.show(text + self.advice(plan), json)
@@ -47,7 +52,9 @@ struct ChangeCommand {
     }
 
     /// Returns the plan, even if it was rejected, and the JSON that `--json` prints.
-    private func submit(_ route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (ChangePlan, JSONValue) {
+    private func submit(_ route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (
+        ChangePlan, JSONValue
+    ) {
         switch try self.client.attempt(route, self.spec(), timeoutMilliseconds: 180_000) {
         case .success(let reply): return (reply.value, reply.json)
         case .failure(let error):
@@ -88,17 +95,17 @@ struct ChangeCommand {
                 )
             }
             return ChangeSpec {
- ($0.kind, $0.region) = ("add", command.positionals[0])
- ($0.count, $0.zone) = (count, command.value("--zone"))
- }
+                ($0.kind, $0.region) = ("add", command.positionals[0])
+                ($0.count, $0.zone) = (count, command.value("--zone"))
+            }
         case "node remove", "node replace":
             return ChangeSpec { ($0.kind, $0.node) = (command.spec.verb, command.positionals[0]) }
         default:
             let (path, bytes) = try self.file()
             return ChangeSpec {
- ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
- $0.replicas = !command.has("--without-replicas")
- }
+                ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
+                $0.replicas = !command.has("--without-replicas")
+            }
         }
     }
 
@@ -146,8 +153,8 @@ struct ChangeCommand {
 
     @MainLoop private func end(of first: ChangeStatus, _ loop: EventLoop) async throws(ClusterError)
         -> ChangeStatus
- {
- let isTerminal = isatty(STDOUT_FILENO) == 1
+    {
+        let isTerminal = isatty(STDOUT_FILENO) == 1
         let erase = isTerminal ? "\r\u{1B}[K" : ""
         var (change, told, toldAt) = (first, Set<String>(), loop.now)
         defer { if self.isForPeople { self.console.print(erase) } }
@@ -167,7 +174,7 @@ struct ChangeCommand {
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
             do throws(ClusterError) {
                 let query = ChangeQuery { $0.id = "\(first.id)" }
- change = try self.client.call(SupervisorAPI.change, query).value ?? ChangeStatus()
+                change = try self.client.call(SupervisorAPI.change, query).value ?? ChangeStatus()
             } catch {
                 let hint =
                     "The change resumes when the cluster is running again; to follow it: atoll "

@@ -45,7 +45,8 @@ struct UpgradeCommand {
         }
         self.report.program = program.json
         let only = self.command.value("--only")
-        let steps = try self.ask(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
+        let steps =
+            try self.ask(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
         let count = Figures.count(steps.joined().count, "node")
         self.say(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
         self.say(program.text + "\n")
@@ -79,7 +80,8 @@ struct UpgradeCommand {
         // What was said before a step is not known to hold after it.
         self.report.programs = .some(nil)
         let timeout = Self.patienceMilliseconds
-        switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout) {
+        switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)
+        {
         case .success(let reply):
             self.report.programs = reply.value.programs
             return reply.value
@@ -95,7 +97,8 @@ struct UpgradeCommand {
         let style = self.console.style
         let handed = step.handedOver.map { "transferred \(Figures.count($0, "leader")), " }
         let isNoticed = step.unnoticed == false
-        return (handed ?? "") + "ready in \(time(step.readyMs)), caught up in \(time(step.caughtUpMs)) "
+        return (handed ?? "")
+            + "ready in \(time(step.readyMs)), caught up in \(time(step.caughtUpMs)) "
             + style.green("✓")
             + (isNoticed
                 ? style.yellow(

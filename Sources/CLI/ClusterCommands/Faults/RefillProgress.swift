@@ -44,7 +44,8 @@ public struct RefillProgress {
         let leaderless = status.leaderless.filter { regions.contains($0.region) }
         let obstacles = self.nodes.compactMap(Self.obstacle) + leaderless.map(\.text)
         // Neither passes by itself.
-        let isHopeless = leaderless.contains(where: \.lost) || self.nodes.contains { !$0.heldBy.isEmpty }
+        let isHopeless =
+            leaderless.contains(where: \.lost) || self.nodes.contains { !$0.heldBy.isEmpty }
         let patience = obstacles.isEmpty ? Self.patience.else : Self.patience.hindered
         return isHopeless || now - self.movedAt > patience ? .stuck(obstacles) : .underWay
     }

@@ -12,10 +12,10 @@ struct ProgramView {
     var text: String {
         let all = self.programs.flatMap(\.nodes)
         return self.programs.map { program in
- var users = program.nodes.count == all.count ? ["all nodes"] : program.nodes
+            var users = program.nodes.count == all.count ? ["all nodes"] : program.nodes
             if program.supervisor { users += ["gateway", "supervisor"] }
             let name = Program(build: program.build, program.formats)?.text ?? "?"
- return "\(name): \(users.joined(separator: ", "))\n"
+            return "\(name): \(users.joined(separator: ", "))\n"
         }.joined()
     }
 

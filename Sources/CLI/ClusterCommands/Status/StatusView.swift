@@ -20,7 +20,8 @@ public struct StatusView {
         let dax = DaxTables(clusters: self.status.dax ?? [], style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         text += StrongTable.text(self.status.strong ?? [], self.style)
-        let hosts = HostView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style).text()
+        let hosts = HostView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style)
+            .text()
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.status.nodes {
             if let end = Self.longEnd(of: node) {
@@ -39,8 +40,8 @@ public struct StatusView {
         text += self.status.route.map { RouteView($0, self.style).summary } ?? ""
         text += TraceNotice.text(self.status, self.style)
         text += LongRuleNotice.text(self.status, self.style)
-        text += StrandedView.text(["stranded": self.status.stranded], self.style)  // BRIDGE
-        text += StreamTable.shortened(self.status.shortStreams.array ?? [], self.style)  // BRIDGE
+        text += StrandedView.text(self.status.stranded, self.style)
+        text += StreamTable.shortened(self.status.shortStreams, self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
         if !self.status.faults.isEmpty {
             text += "\n" + FaultView(self.style, choice: self.choice).list(self.status.faults)
@@ -133,7 +134,7 @@ public struct StatusView {
     }
 
     private static func clock(_ offset: Int64) -> TableCell {
- offset == 0 ? .number("–") : .warningNumber(Figures.signedDuration(offset))
+        offset == 0 ? .number("–") : .warningNumber(Figures.signedDuration(offset))
     }
 
     /// Of a process that does not answer nobody knows more than what was done to its disk.
@@ -169,12 +170,14 @@ public struct StatusView {
 
     /// Why a node is dead, where an agent has said more of that than a cell takes.
     private static func longEnd(of node: ClusterStatus.Node) -> String? {
-        node.lastExit.flatMap { node.state ==  "dead" && $0.count > 30 ? $0 : nil }
+        node.lastExit.flatMap { node.state == "dead" && $0.count > 30 ? $0 : nil }
     }
 
     /// A node's part of its region's ring: `33.1 %`.
     private static func share(of node: ClusterStatus.Node) -> String {
- guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else { return "–" }
+        guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else {
+            return "–"
+        }
         let tenths = Int((share * 1000).rounded())
         return "\(tenths / 10).\(tenths % 10) %"
     }
@@ -226,7 +229,8 @@ public struct StatusView {
                     table.row([
                         .plain(report.name), .plain(region.name), .count(partition.place),
                         lead.map { .plain($0.leader ?? "–") } ?? .bad("none"),
-                        .count(lead?.term), .count(lead?.commit), .count(lead?.applied), .count(lead?.items),
+                        .count(lead?.term), .count(lead?.commit), .count(lead?.applied),
+                        .count(lead?.items),
                         .number(lead.map { Figures.bytes(UInt64(clamping: $0.bytes)) } ?? "–"),
                     ])
                 }

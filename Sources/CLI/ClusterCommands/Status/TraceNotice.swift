@@ -13,7 +13,8 @@ enum TraceNotice {
         }
         var text = "spans to \(address): \(sent) sent, \(waiting) waiting"
         if dropped > 0 { text += ", " + style.yellow("\(dropped) dropped") }
-        if let error = reports.compactMap(\.error).first { text += "; " + style.red(error)
+        if let error = reports.compactMap(\.error).first {
+            text += "; " + style.red(error)
         }
         return text + "\n"
     }

@@ -123,9 +123,9 @@ public struct ClusterStatus: Message {
     /// The factor by which long timeouts are accelerated.
     @Omitted public var time: UInt64?
     @Omitted public var strong: [StrongTable]?
-    public var stranded: JSONValue = []  // BRIDGE
+    public var stranded: [SupervisorAPI.Stranded] = []
     public var leaderless: [LeaderlessStatus] = []
-    public var shortStreams: JSONValue = []  // BRIDGE
+    public var shortStreams: [SupervisorAPI.Stream] = []
     public var faults: [FaultStatus] = []
     public var events: [Event] = []
     public init() {}

@@ -1,7 +1,6 @@
 public import ClusterFiles
 public import CommandKit
 public import ControlAPI
-public import ControlServer
 public import Dashboard
 public import EventLoop
 public import HTTPClient
@@ -74,15 +73,6 @@ public import Topology
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return }
         let clause = Suggestion.clause(for: unknown, among: known, otherwise: others)
         throw APIError(400, "there is no region \(unknown)" + clause)
-    }
-
-    public func unknown(_ regions: [String]) -> ControlAnswer? {
-        do throws(APIError) {
-            try self.check(regions: regions)
-            return nil
-        } catch {
-            return ControlAnswer(error.status, error.json)
-        }
     }
 
     /// The commands that discard a region's data and start it again.

@@ -48,6 +48,10 @@ import HTTPClient
 
     private func order(_ span: UInt64) async -> GatewayAPI.Drain? {
         let request = NodeAPI.DrainRequest { ($0.node, $0.ms) = (self.node, span) }
-        return await self.cluster.http.call(GatewayAPI.drain, request, port: self.cluster.ports.gateway)
+        return await self.cluster.http.call(
+            GatewayAPI.drain,
+            request,
+            port: self.cluster.ports.gateway
+        )
     }
 }

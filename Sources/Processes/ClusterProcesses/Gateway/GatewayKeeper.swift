@@ -202,7 +202,9 @@ public import Primitives
             (status.port, status.restarts) = (self.port, self.restarts)
             status.lastEnd = self.lastEnd.map { end in
                 ClusterStatus.Exit {
-                    ($0.how, $0.agoMs, $0.inARow) = (end.how, (now - end.at) / 1_000_000, end.inARow)
+                    ($0.how, $0.agoMs, $0.inARow) = (
+                        end.how, (now - end.at) / 1_000_000, end.inARow
+                    )
                 }
             }
             status.nextStartMs = self.nextStart.map { ($0.at - min($0.at, now)) / 1_000_000 }

@@ -97,10 +97,16 @@ extension Processes {
     }
 
     /// Makes a region's endpoint refuse connections, in place of its faults.
-    public func closeEndpoint(of region: String, timeoutMilliseconds timeout: UInt64 = 2_000) async {
+    public func closeEndpoint(of region: String, timeoutMilliseconds timeout: UInt64 = 2_000) async
+    {
         let request = GatewayAPI.Endpoint { ($0.region, $0.refuse) = (region, true) }
         let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
-        _ = await http.call(GatewayAPI.setEndpoint, request, port: port, timeoutMilliseconds: timeout)
+        _ = await http.call(
+            GatewayAPI.setEndpoint,
+            request,
+            port: port,
+            timeoutMilliseconds: timeout
+        )
     }
 
     private func tell(_ event: GatewayKeeper.Event) {

@@ -137,7 +137,8 @@ import Topology
         _ timeout: UInt64
     ) async -> GatewayAPI.Routing? {
         let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
-        guard var routing = await http.call(route, request, port: port, timeoutMilliseconds: timeout)
+        guard
+            var routing = await http.call(route, request, port: port, timeoutMilliseconds: timeout)
         else { return nil }
         let withheld = self.withheld
         for (index, region) in routing.regions.enumerated() {

@@ -89,7 +89,9 @@ public import Primitives
     public func tell(_ deed: AgentOrder.Deed? = nil) async -> String? {
         self.sequence += 1
         var order = AgentOrder {
-            ($0.supervisor, $0.shape, $0.sequence) = (self.desk.name, self.desk.shape, self.sequence)
+            ($0.supervisor, $0.shape, $0.sequence) = (
+                self.desk.name, self.desk.shape, self.sequence
+            )
             ($0.wish, $0.deed) = (self.wish, deed)
         }
         if self.report?.keysAtNs ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
@@ -97,8 +99,8 @@ public import Primitives
         let patience = self.roundTrip == nil ? Self.firstMilliseconds : Self.patienceMilliseconds
         let result = await self.desk.http.send(
             AgentAPI.order.request(
-order,
-port: self.port,
+                order,
+                port: self.port,
                 timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
             )
         )

@@ -8,7 +8,9 @@ extension HostDesk {
     private static let diallingMilliseconds: UInt64 = 5_000
 
     /// An entry for each pair of hosts, of what the nodes say of their streams, by node.
-    public func cuts(among nodes: [NodeProcess], _ answers: [NodeAPI.Status?]) -> [ClusterStatus.Cut] {
+    public func cuts(among nodes: [NodeProcess], _ answers: [NodeAPI.Status?]) -> [ClusterStatus
+        .Cut]
+    {
         // One whose disk refuses writes keeps away from its peers by itself.
         let settled = zip(nodes, answers).filter { _, answer in
             answer?.uptimeMs ?? 0 > Self.diallingMilliseconds && answer?.disk == "ok"
@@ -23,10 +25,12 @@ extension HostDesk {
                 else { continue }
                 let port =
                     Int(target.port) - Int(target.node.clientPort) + Int(target.node.peerPort)
-                cuts.append(ClusterStatus.Cut {
-                    ($0.from, $0.to) = (source.node.host ?? "", target.node.host ?? "")
-                    ($0.source, $0.target, $0.port) = (source.name, target.name, port)
-                })
+                cuts.append(
+                    ClusterStatus.Cut {
+                        ($0.from, $0.to) = (source.node.host ?? "", target.node.host ?? "")
+                        ($0.source, $0.target, $0.port) = (source.name, target.name, port)
+                    }
+                )
             }
         }
         return cuts

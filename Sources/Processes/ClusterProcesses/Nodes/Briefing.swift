@@ -34,7 +34,8 @@ import JSON
     public func tell(_ nodes: [NodeProcess]) async {
         let revision = self.cluster.revision
         let told = nodes.filter { $0.answers && $0.revision < revision }
-        for (node, hasRead) in zip(told, await self.order(NodeAPI.reload, told.map(\.port))) where hasRead {
+        for (node, hasRead) in zip(told, await self.order(NodeAPI.reload, told.map(\.port)))
+        where hasRead {
             node.revision = max(node.revision, revision)
         }
     }
@@ -64,7 +65,9 @@ import JSON
         }
     }
 
-    private func order<Response>(_ reload: Route<NoParameters, Response>, _ ports: [UInt16]) async -> [Bool] {
+    private func order<Response>(_ reload: Route<NoParameters, Response>, _ ports: [UInt16]) async
+        -> [Bool]
+    {
         guard !ports.isEmpty, (try? self.cluster.store.prepareFiles()) != nil else {
             return ports.map { _ in false }
         }

@@ -7,7 +7,6 @@ import EventLoop
 import Glibc
 import HTTP
 public import HTTPClient
-public import JSON
 import Primitives
 import Topology
 
@@ -142,13 +141,6 @@ extension Processes {
             responses[node.index] = route.response(result)
         }
         return responses
-    }
-
-    /// Requests a page from every running node; nil for those that do not respond.
-    public func askAll(_ target: String, timeoutMilliseconds: UInt64 = 2_000) async -> [JSONValue?]
-    {
-        await self.cluster.http.ask(self.nodes, target, timeoutMilliseconds: timeoutMilliseconds)
-            .map { $0?.json }
     }
 
     /// Requests the status of nodes; a frozen one times out, and a dead one refuses the connection.

@@ -1,10 +1,8 @@
 import ClusterProcesses
 import CommandKit
 import ControlAPI
-import ControlServer
 import FaultModel
 import Faults
-import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -57,9 +55,8 @@ import Topology
         }
         let lacks = left + absent
         let request = ComparisonRequest(regions: Set(self.cluster.regionNames), wait: Self.patience)
-        let report = await self.telemetry.compare(request).body
-        let tables = Figures.count(report.list("tables").count, "table")
-        let isEqual = report["equal"]?.bool == true
+        let report = await self.telemetry.compare(request)
+        let tables = Figures.count(report.tables.count, "table")
         let same =
             self.cluster.regionNames.count == 1
             ? "every partition responds" : "all regions have the same data"
@@ -74,9 +71,9 @@ import Topology
             Measurement(
                 "atoll diff",
                 before: "",
-                after: "\(tables): " + (isEqual ? same : report["result"]?.string ?? "no answer"),
+                after: "\(tables): " + (report.equal ? same : report.result.rawValue),
                 expected: same,
-                ok: isEqual
+                ok: report.equal
             ),
         ]
     }

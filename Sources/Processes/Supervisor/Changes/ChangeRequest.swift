@@ -28,7 +28,9 @@ enum ChangeRequest {
         case "remove": self = .remove(node: try text(spec.node, "node"), isReplaced: false)
         case "replace": self = .remove(node: try text(spec.node, "node"), isReplaced: true)
         case "file":
-            let (bytes, path) = (Array(try text(spec.text, "text").utf8), try text(spec.path, "path"))
+            let (bytes, path) = (
+                Array(try text(spec.text, "text").utf8), try text(spec.path, "path")
+            )
             var wish: Topology
             do throws(TopologyError) {
                 wish = try Topology(yaml: bytes, path: path, defaultName: options.cluster)

@@ -138,7 +138,11 @@ import Topology
     var report: ChangePlan {
         ChangePlan { plan in
             plan.differences = self.plan.differences.map { row in
-                .init { ($0.what, $0.now, $0.wished, $0.steps) = (row.subject, row.now, row.wished, row.steps) }
+                .init {
+                    ($0.what, $0.now, $0.wished, $0.steps) = (
+                        row.subject, row.now, row.wished, row.steps
+                    )
+                }
             }
             plan.moves = self.accounts.map(\.moves)
             plan.refusals = self.plan.refusals.map { row in

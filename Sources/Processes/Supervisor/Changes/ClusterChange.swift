@@ -153,7 +153,9 @@ import Topology
             ($0.id, $0.title, $0.state) = (self.id, self.title, self.state.rawValue)
             $0.elapsedMs = ((self.endedAt ?? self.cluster.loop.now) - self.beganAt) / 1_000_000
             ($0.progress, $0.waitsFor) = (self.round.progress, self.obstacles)
-            ($0.resumed, $0.failures, $0.calledBack) = (self.isResumed, self.failures, self.calledBack)
+            ($0.resumed, $0.failures, $0.calledBack) = (
+                self.isResumed, self.failures, self.calledBack
+            )
             ($0.moves, $0.proof) = (self.accounts.map(\.moves), self.proof)
             $0.nodes = self.lastNodes ?? self.nodes
         }

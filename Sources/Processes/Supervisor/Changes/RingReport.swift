@@ -56,7 +56,7 @@ struct RingReport {
     /// Empty unless they were asked for.
     var groups: [PlacedGroup] {
         (self.latest?.groups ?? []).map { group in
- PlacedGroup(token: group.token, nodes: group.nodes.map { NodeID($0) })
+            PlacedGroup(token: group.token, nodes: group.nodes.map { NodeID($0) })
         }
     }
 }
@@ -65,7 +65,9 @@ extension RingReport {
     /// Asks the nodes of a region that run.
     @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
         let nodes = processes.nodes.filter { $0.region == region && $0.answers }
-        let (route, body) = (NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil })
+        let (route, body) = (
+            NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil }
+        )
         let results = await processes.cluster.http.gather(
             nodes.map { route.request(body, port: $0.port, timeoutMilliseconds: 1_000) }
         )

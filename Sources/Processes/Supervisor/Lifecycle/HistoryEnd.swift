@@ -2,11 +2,9 @@ import ClusterFiles
 import ClusterProcesses
 import CommandKit
 import ControlAPI
-import ControlServer
 import EventLoop
 import Glibc
 import HTTPClient
-import JSON
 import Telemetry
 import Topology
 
@@ -50,14 +48,14 @@ import Topology
         let deadline = self.cluster.loop.now + Self.settleNanoseconds
         let all = Set(self.cluster.regionNames)
         while true {
-            let report = await self.telemetry.compare(ComparisonRequest(regions: all, wait: 0)).body
+            let report = await self.telemetry.compare(ComparisonRequest(regions: all, wait: 0))
             var reason: String?
-            if report["drained"]?.bool != true {
-                let missing = report["backlogChanges"]?.int ?? 0
+            if !report.drained {
+                let missing = Int(clamping: report.backlogChanges)
                 reason = Figures.count(missing, "change") + " not yet replicated"
-            } else if report["result"]?.string == ComparisonResult.different.word {
+            } else if report.result == .different {
                 reason = "the regions differ"
-            } else if report["equal"]?.bool != true {
+            } else if !report.equal {
                 reason = "a region or partition does not respond"
             } else if await !self.replicasAreLevel() {
                 reason = "replicas within a region differ"
@@ -75,8 +73,8 @@ import Topology
             for table in answer?.tables ?? [] {
                 // A node tells of all partitions, also of those that it has no replica of.
                 for partition in table.partitions where partition.role != "none" {
- let count = partition.applied
- let place = "\(self.processes.nodes[index].region)/\(partition.id)"
+                    let count = partition.applied
+                    let place = "\(self.processes.nodes[index].region)/\(partition.id)"
                     guard applied.updateValue(count, forKey: place) ?? count == count else {
                         return false
                     }

@@ -15,10 +15,12 @@ extension Supervisor {
         router.add(SupervisorAPI.change) { (query, _) throws(APIError) in
             try self.changes.status(of: query.id)
         }
-        router.add(SupervisorAPI.planChange, invalid: conflict) { (spec, _) async throws(APIError) in
+        router.add(SupervisorAPI.planChange, invalid: conflict) {
+            (spec, _) async throws(APIError) in
             try await self.changes.submit(spec, isTrial: true)
         }
-        router.add(SupervisorAPI.startChange, invalid: conflict) { (spec, _) async throws(APIError) in
+        router.add(SupervisorAPI.startChange, invalid: conflict) {
+            (spec, _) async throws(APIError) in
             try await self.changes.submit(spec, isTrial: false)
         }
         router.add(SupervisorAPI.saveSnapshot) { (request, _) async throws(APIError) in
@@ -27,7 +29,8 @@ extension Supervisor {
         router.add(SupervisorAPI.loadSnapshot) { (request, _) throws(APIError) in
             try snapshots.load(request)
         }
-        router.add(SupervisorAPI.upgrade, invalid: conflict) { (request, http) async throws(APIError) in
+        router.add(SupervisorAPI.upgrade, invalid: conflict) {
+            (request, http) async throws(APIError) in
             try await upgrade.perform(request, isWanted: http.isWanted)
         }
         router.add(SupervisorAPI.shutdown) { _, _ in

@@ -37,13 +37,17 @@ import Topology
         return try self.ifReady { () throws(ClusterError) in try self.load(folder) }
     }
 
-    private func folder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError) -> String {
+    private func folder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError)
+        -> String
+    {
         let folder = "\(self.replacement.staging)/\(request.folder)"
         if Files.isDirectory(folder), isValid(folder) { return folder }
         throw APIError(400, "the staging folder does not exist", hint: "See atoll snapshot --help.")
     }
 
-    private func ifReady<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError) -> Response {
+    private func ifReady<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError)
+        -> Response
+    {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             throw APIError(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }

@@ -45,7 +45,9 @@ import Topology
             }
             let rank = Int(region.id.rank)
             return ClusterStatus.Region {
-                ($0.name, $0.port, $0.nodes) = (region.name, self.cluster.ports.regions[rank], nodes)
+                ($0.name, $0.port, $0.nodes) = (
+                    region.name, self.cluster.ports.regions[rank], nodes
+                )
                 $0.outage = self.processes.plan.endpoint(of: rank).outage
                 $0.unled = copies.unled(in: region.name)
                 $0.tables = self.telemetry.changes.census.tableNames(in: region.name)
@@ -74,7 +76,7 @@ import Topology
         )
         status.route = await route
         status.stranded = self.telemetry.stranded()
-        status.shortStreams = await streams.shortened
+        status.shortStreams = await streams.shortStreams
         status.faults = self.faults.list
         status.events = cluster.log.events.suffix(10).map { event in
             .init { ($0.agoMs, $0.text) = ((cluster.loop.now - event.at) / 1_000_000, event.text) }
@@ -83,7 +85,9 @@ import Topology
     }
 
     /// What the supervisor knows of a process, and what the node says of itself.
-    private func status(of node: NodeProcess, _ answer: NodeAPI.Status?, hasCatalog: Bool) -> ClusterStatus.Node {
+    private func status(of node: NodeProcess, _ answer: NodeAPI.Status?, hasCatalog: Bool)
+        -> ClusterStatus.Node
+    {
         var state = node.state(report: answer)
         state.hasCatalog = hasCatalog
         // Programs that use the deprecated "fault pause" expect the state "paused".
@@ -114,7 +118,9 @@ import Topology
     }
 
     private func status(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
-        LeaderlessGroups.told(of: groups).map { $0.status(renewal: self.cluster.renewal(of: $0.region)) }
+        LeaderlessGroups.told(of: groups).map {
+            $0.status(renewal: self.cluster.renewal(of: $0.region))
+        }
     }
 
     /// The faults that keep a node from running.

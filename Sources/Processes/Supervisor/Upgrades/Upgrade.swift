@@ -34,7 +34,9 @@ import Topology
     private static let orderMilliseconds: UInt64 = 300_000
 
     /// Lists the steps of an upgrade, or performs the one that the request names.
-    func perform(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError) -> UpgradeResponse {
+    func perform(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError)
+        -> UpgradeResponse
+    {
         await self.cluster.changeTurn.enter()
         defer { self.cluster.changeTurn.leave() }
         let build = request.build ?? ""
@@ -282,7 +284,9 @@ import Topology
         let others = self.processes.members.filter {
             $0.region == node.region && $0 !== node && $0.answers
         }
-        _ = await self.cluster.http.gather(others.map { NodeAPI.relief.request(body, port: $0.port) })
+        _ = await self.cluster.http.gather(
+            others.map { NodeAPI.relief.request(body, port: $0.port) }
+        )
         return await self.cluster.http.call(NodeAPI.relief, body, port: node.port)?.leading
     }
 

@@ -20,7 +20,9 @@ public struct CopyReport: Sendable {
     public mutating func take(_ copies: NodeAPI.Copies, of node: String) {
         guard self.members.contains(where: { $0.node == node }) else { return }
         if self.answers[node] == nil { self.answers[node] = copies }
-        for account in copies.accounts ?? [] { self.accounts[node, default: [:]][account.id] = account }
+        for account in copies.accounts ?? [] {
+            self.accounts[node, default: [:]][account.id] = account
+        }
     }
 
     public var regions: [String] {
@@ -78,7 +80,9 @@ public struct CopyReport: Sendable {
 
     /// The groups of a region that nobody who answers leads, by the latest catalog there.
     public func unled(in region: String) -> [UInt64] {
-        guard let latest = self.answers(in: region).max(by: { $0.catalogVersion < $1.catalogVersion }) else {
+        guard
+            let latest = self.answers(in: region).max(by: { $0.catalogVersion < $1.catalogVersion })
+        else {
             // Nobody is left who could name more than the catalog.
             return self.isHeard(region) ? [0] : []
         }

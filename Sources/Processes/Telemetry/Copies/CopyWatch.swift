@@ -3,7 +3,6 @@ import ClusterReports
 public import CommandKit
 import ControlAPI
 import EventLoop
-import JSON
 import Primitives
 
 /// Asks the nodes how their copies stand: what is refilled, what has no leader, what would be lost.
@@ -31,17 +30,6 @@ import Primitives
         self.nodes = nodes
         self.loop = loop
         self.poll = poll
-    }
-
-    // BRIDGE
-    convenience init(
-        _ nodes: [NodeProcess],
-        on loop: EventLoop,
-        ask: @escaping @MainLoop (String) async -> [JSONValue?]
-    ) {
-        self.init(nodes, on: loop) { (request: NodeAPI.CopiesRequest) -> [NodeAPI.Copies?] in
-            await ask(NodeAPI.copies.encode(request).target).map { try? $0?.decoded() }
-        }
     }
 
     public func look() async -> CopyReport { await self.look(NodeAPI.CopiesRequest()) }

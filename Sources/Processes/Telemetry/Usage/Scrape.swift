@@ -40,8 +40,7 @@ public struct Scrape {
         self.writeCapacity(subjects, &page)
         self.writeRequests(subjects, &page)
         self.writeReplication(subjects, &page)
-        let reports = (self.status.dax ?? []).map { CacheReport(JSONValue(encoding: $0)) }  // BRIDGE
-        CacheMetrics(reports: reports, sights: self.caches).write(&page)
+        CacheMetrics(reports: self.status.dax ?? [], sights: self.caches).write(&page)
         return page.text
     }
 
@@ -92,7 +91,10 @@ public struct Scrape {
             for host in hosts {
                 guard let value = value(host) else { continue }
                 let digits = JSONValue.decimal(value.magnitude, places: places).numberText
-                page.sample([("host", host.host)], digits.map { .number(value < 0 ? "-" + $0 : $0) })
+                page.sample(
+                    [("host", host.host)],
+                    digits.map { .number(value < 0 ? "-" + $0 : $0) }
+                )
             }
         }
         seconds(
@@ -111,7 +113,10 @@ public struct Scrape {
         page.begin("agent_heard", .gauge, "1 if the node's agent responds and accepts commands.")
         for host in hosts {
             for agent in host.agents {
-                page.sample([("host", host.host), ("node", agent.node)], agent.trouble == nil ? 1 : 0)
+                page.sample(
+                    [("host", host.host), ("node", agent.node)],
+                    agent.trouble == nil ? 1 : 0
+                )
             }
         }
     }
