@@ -88,20 +88,18 @@ import Topology
         left: [JSONValue] = [],
         missing: [JSONValue] = []
     ) -> String {
-        let table: JSONValue = [
-            "table": "notes", "result": .string(result), "partitions": 4,
-            "regions": .array(
-                regions.map { ["region": .string($0.0), "items": .integer($0.1)] }
-            ),
-            "notCompared": .array(left),
-        ]
-        let report: JSONValue = [
-            "result": .string(result), "waitedMs": 5, "asOfNs": 5,
-            "backlogChanges": .integer(missing.count), "missing": .array(missing),
-            "tables": [table],
-        ]
+        var table = SupervisorAPI.Diff.Table { ($0.table, $0.partitions) = ("notes", 4) }
+        table.result = .init(rawValue: result)!
+        table.regions = regions.map { name, items in
+            .init { ($0.region, $0.items) = (name, UInt64(items)) }
+        }
+        table.notCompared = left.compactMap { try? $0.decoded() }
+        var report = SupervisorAPI.Diff { ($0.result, $0.tables) = (table.result, [table]) }
+        let defaults = JSONValue(encoding: SupervisorAPI.Diff.Missing())
+        report.missing = missing.compactMap { try? $0.adding(defaults).decoded() }
+        report.backlogChanges = UInt64(missing.count)
         return ComparisonView(
-            json: report,
+            report,
             style: .plain,
             asked: " notes",
             choice: " --cluster c"

@@ -1,6 +1,7 @@
 import ClusterCommands
 import ClusterReports
 import CommandKit
+import ControlAPI
 import Dashboard
 import JSON
 import Telemetry
@@ -26,7 +27,11 @@ import Testing
     private static let newer: JSONValue = ["stamp": "2.1", "region": "eu", "item": item(12)]
 
     private static func sample(_ entry: JSONValue, _ stored: JSONValue?) -> StaleSample {
-        StaleSample([entry], stored: [stored], again: [entry])
+        StaleSample(
+            [entry.filled()],
+            stored: [stored.map { $0.filled() as NodeAPI.Peek.Item }],
+            again: [entry.filled()]
+        )
     }
 
     @Test func aStaleEntryTellsWhatDiffers() throws {
@@ -50,7 +55,7 @@ import Testing
             (Self.entry(Self.item(10)), nil, .null),
         ]
         for (entry, stored, count) in cases {
-            #expect(Self.sample(entry, stored).json["count"] == count)
+            #expect(JSONValue(encoding: Self.sample(entry, stored).message.count) == count)
         }
     }
 
@@ -60,7 +65,11 @@ import Testing
         underWay["isWritten"] = true
         younger["ageNs"] = 1
         for again in [[underWay], [younger], [Self.entry(Self.item(12), stamp: "2.1")], []] {
-            let sample = StaleSample([old], stored: [Self.newer], again: again)
+            let sample = StaleSample(
+                [old.filled()],
+                stored: [Self.newer.filled() as NodeAPI.Peek.Item],
+                again: again.map { $0.filled() }
+            )
             #expect(sample.stale.isEmpty && sample.compared == 0)
         }
     }
@@ -82,18 +91,21 @@ import Testing
     ]
 
     private static func report(_ nodes: JSONValue..., primary: JSONValue = "a") -> CacheReport {
-        CacheReport(["name": "cache", "region": "us", "primary": primary, "nodes": .array(nodes)])
+        let json: JSONValue = [
+            "name": "cache", "region": "us", "primary": primary, "nodes": .array(nodes),
+        ]
+        return json.filled()
     }
 
     @Test func aNodeThatDoesNotAnswerIsUnknown() {
         let report = Self.report(Self.node("a", hits: 3), Self.silent)
-        #expect(report.totals["hits"] == 3 && report.totals["isWhole"] == false)
-        #expect(Self.report(Self.silent).totals == .null)
+        #expect(report.totals?.base.hits == 3 && report.totals?.extra.isWhole == false)
+        #expect(Self.report(Self.silent).totals == nil)
         var ledger = CacheLedger()
         ledger.take([report], now: 0)
         #expect(ledger.recent(report) == nil)
-        let cluster = report.json.adding(["totals": report.totals, "stale": .null])
-        let text = CacheView(["clusters": [cluster]], .plain).text
+        let cluster = SupervisorAPI.DaxUse.Cluster(report, .init { $0.totals = report.totals })
+        let text = CacheView(.init { $0.clusters = [cluster] }, .plain).text
         for words in ["75 %", "counters are missing for b", "stale: unknown"] {
             #expect(text.firstRange(of: words) != nil)
         }

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import JSON
 import Telemetry
 import Testing
@@ -64,6 +65,13 @@ private struct Node {
     }
 }
 
+extension ChangeCensus {
+    mutating func take(json answers: [JSONValue?], askedAt: UInt64, heardAt: UInt64) {
+        let reports = answers.map { $0.map { $0.filled() as NodeAPI.Changes } }
+        self.take(reports, askedAt: askedAt, heardAt: heardAt)
+    }
+}
+
 @Suite("What is known of a backlog when its region is silent") struct ChangeCensusTests {
     private func route(_ source: String, _ destination: String) -> LagReport.Route {
         LagReport.Route(table: "t", source: source, destination: destination)
@@ -76,7 +84,7 @@ private struct Node {
     private func census(_ rounds: [(at: UInt64, nodes: [Node?])]) -> ChangeCensus {
         var census = ChangeCensus(regions: regions)
         for (at, nodes) in rounds {
-            census.take(nodes.map { $0?.json }, askedAt: at * second, heardAt: at * second)
+            census.take(json: nodes.map { $0?.json }, askedAt: at * second, heardAt: at * second)
         }
         return census
     }
@@ -115,9 +123,9 @@ private struct Node {
         let census = self.census([(5, [self.us, self.eu, self.ap]), (9, [self.us, nil, self.ap])])
         let backlog = try #require(census.backlogs(now: 9 * second)[self.route("us", "eu")])
         #expect(backlog.changes == .atMost(100) && backlog.changes.text() == "≤ 100")
-        let json = JSONValue.object(backlog.members(now: 9 * second))
+        let json = JSONValue(encoding: backlog.bounds(now: 9 * second))
         #expect(json["backlogChanges"] == JSONValue.null && json["backlogChangesMax"] == 100)
-        #expect(Measured("backlogChanges", of: json) == .atMost(100))
+        #expect(backlog.bounds(now: 9 * second).changes == .atMost(100))
     }
 
     @Test("a region that died leaves what it had counted, less what others hold by now")
@@ -133,7 +141,7 @@ private struct Node {
         let stranded = try #require(census.stranded(now: 17 * second).first)
         #expect(stranded.region == "us" && !stranded.isPresent)
         #expect(stranded.backlog.changes == .atLeast(100))
-        let json = stranded.json(now: 17 * second)
+        let json = JSONValue(encoding: stranded.message(now: 17 * second))
         #expect(json["backlogChanges"] == JSONValue.null && json["backlogChangesMin"]?.int == 100)
         #expect(json["sourceHeardMs"]?.int == 12_000)
     }
@@ -175,13 +183,13 @@ private struct Node {
         let eu = Node(region: 1, held: ["us": 0], linked: others).json
         let ap = Node(region: 2, held: ["us": 0], linked: others).json
         var census = ChangeCensus(regions: regions)
-        census.take([us, eu, ap], askedAt: 1, heardAt: 5 * second)
+        census.take(json: [us, eu, ap], askedAt: 1, heardAt: 5 * second)
         #expect(census.stranded(now: 5 * second).isEmpty)
-        census.take([nil, eu, ap], askedAt: 2, heardAt: 17 * second)
-        let json = census.stranded(now: 17 * second).map { $0.json(now: 17 * second) }
-        #expect(json.first?["ownTables"]?.array?.count == count)
-        #expect(StrandedView.text(["stranded": .array(json)], .plain) == text)
-        #expect(LagView.unlinked(["stranded": .array(json)], .plain).hasSuffix("\n" + text))
+        census.take(json: [nil, eu, ap], askedAt: 2, heardAt: 17 * second)
+        let stranded = census.stranded(now: 17 * second).map { $0.message(now: 17 * second) }
+        #expect(stranded.first?.ownTables.count == count)
+        #expect(StrandedView.text(stranded, .plain) == text)
+        #expect(LagView.unlinked(stranded, .plain).hasSuffix("\n" + text))
     }
 
     @Test("what was on its way when it died counts as soon as somebody has it")
@@ -201,7 +209,7 @@ private struct Node {
         let census = self.census([(5, [nil, self.eu, self.ap])])
         let backlog = try #require(census.backlogs(now: 9 * second)[self.route("us", "eu")])
         #expect(backlog == Backlog.unknown(heardAt: nil))
-        let json = JSONValue.object(backlog.members(now: 9 * second))
+        let json = JSONValue(encoding: backlog.bounds(now: 9 * second))
         for name in ["backlogChanges", "backlogChangesMin", "watermarkAgeUs", "sourceHeardMs"] {
             #expect(json[name] == JSONValue.null, "\(name)")
         }
@@ -263,10 +271,10 @@ private struct Node {
         var follower = self.us
         follower.leads = false
         let others = [self.eu.json, self.ap.json]
-        census.take([self.us.json, follower.json] + others, askedAt: 1, heardAt: 5 * second)
+        census.take(json: [self.us.json, follower.json] + others, askedAt: 1, heardAt: 5 * second)
         // Whichever node it is, and also when it did not answer for a while.
         for (at, nodes) in [[self.emptied, nil], [nil, nil], [nil, self.emptied]].enumerated() {
-            census.take(nodes + others, askedAt: 2 + UInt64(at), heardAt: 9 * second)
+            census.take(json: nodes + others, askedAt: 2 + UInt64(at), heardAt: 9 * second)
             let stranded = try #require(census.stranded(now: 9 * second).first)
             #expect(stranded.region == "us", "\(nodes)")
             #expect(stranded.backlog.changes != .exact(0), "\(nodes)")
@@ -284,7 +292,7 @@ private struct Node {
         let ap = self.ap.json
         var census = ChangeCensus(regions: regions)
         func lacking(_ answers: [JSONValue?], at: UInt64) -> [String] {
-            census.take(answers, askedAt: at, heardAt: at)
+            census.take(json: answers, askedAt: at, heardAt: at)
             return census.regionsWithoutLedgers
         }
         #expect(lacking([self.us.json, own, ap], at: 1) == [])
@@ -301,7 +309,7 @@ private struct Node {
     func overtaken() {
         var census = self.census([(5, [self.us, self.eu, self.ap]), (9, [nil, self.eu, self.ap])])
         census.take(
-            [self.us.json, self.eu.json, self.ap.json],
+            json: [self.us.json, self.eu.json, self.ap.json],
             askedAt: 8 * second,
             heardAt: 10 * second
         )
@@ -325,7 +333,7 @@ private struct Node {
         among: Set<String> = Set(regions)
     ) -> [LinkedTable] {
         var census = ChangeCensus(regions: regions)
-        census.take(nodes.map { $0?.json }, askedAt: 1, heardAt: 1)
+        census.take(json: nodes.map { $0?.json }, askedAt: 1, heardAt: 1)
         return census.tables(among: among)
     }
 
@@ -342,9 +350,9 @@ private struct Node {
     @Test("a silent region that the others have removed since has no table of its own")
     func removed() {
         var census = ChangeCensus(regions: regions)
-        census.take(regions.indices.map { Node(region: $0).json }, askedAt: 1, heardAt: 1)
+        census.take(json: regions.indices.map { Node(region: $0).json }, askedAt: 1, heardAt: 1)
         let others = [1, 2].map { Node(region: $0, linked: ["eu", "ap"]).json }
-        census.take([nil] + others, askedAt: 2, heardAt: 2)
+        census.take(json: [nil] + others, askedAt: 2, heardAt: 2)
         #expect(census.tables(among: Set(regions)).map(\.present) == [["eu", "ap"]])
     }
 
@@ -365,9 +373,9 @@ private struct Node {
     func lost() {
         var census = ChangeCensus(regions: regions)
         let nodes = regions.indices.map { Node(region: $0).json }
-        census.take(nodes, askedAt: 1, heardAt: 1)
+        census.take(json: nodes, askedAt: 1, heardAt: 1)
         let empty: JSONValue = ["catalogVersion": 0, "tables": [], "replicas": []]
-        census.take([empty, nodes[1], nodes[2]], askedAt: 2, heardAt: 2)
+        census.take(json: [empty, nodes[1], nodes[2]], askedAt: 2, heardAt: 2)
         let found = census.tables(among: Set(regions), lost: ["us"])
         #expect(found.map(\.present) == [["eu", "ap"]])
         #expect(found.first?.members.map(\.standing) == [.lost, .present, .present])
@@ -389,7 +397,7 @@ private struct Node {
         let eu = Node(region: 1, held: ["us": 0])
         let ap = Node(region: 2, held: ["us": 0])
         func hear(_ us: Node, at: UInt64) {
-            census.take([us.json, eu.json, ap.json], askedAt: at, heardAt: at)
+            census.take(json: [us.json, eu.json, ap.json], askedAt: at, heardAt: at)
         }
         hear(Node(region: 0, changes: 10, backlog: ["eu": 4, "ap": 1]), at: 1)
         let cut = CommittedCut(census.tables(among: Set(regions)), census)
@@ -416,7 +424,7 @@ private struct Node {
         nodes[0].changes = 1
         nodes[0].backlog = ["eu": 1, "ap": 1]
         var census = ChangeCensus(regions: regions)
-        census.take(nodes.map(\.json), askedAt: 1, heardAt: 1)
+        census.take(json: nodes.map(\.json), askedAt: 1, heardAt: 1)
         let cut = CommittedCut(census.tables(among: Set(regions)), census)
         let answers = nodes.map { node -> JSONValue in
             guard tables.contains(node.region) else {
@@ -426,7 +434,7 @@ private struct Node {
             node.linked = linked
             return node.json
         }
-        census.take(answers, askedAt: 2, heardAt: 2)
+        census.take(json: answers, askedAt: 2, heardAt: 2)
         let ways = cut.missing(census).map {
             "\($0.table) \($0.position ?? -1) \($0.source) \($0.destination) \($0.missing)"
         }

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import Glibc
 import JSON
 import Telemetry
@@ -14,7 +15,7 @@ private func conflict(
     relation: String = "concurrent",
     leads: (winner: JSONValue, loser: JSONValue) = (.null, .null),
     margin: Int = 5_000_000
-) -> JSONValue {
+) -> NodeAPI.Conflict {
     func side(_ region: String, _ time: Int, _ lead: JSONValue, _ value: String) -> JSONValue {
         [
             "time": .string("\(time)"), "region": .string(region), "leadNs": lead, "kind": "put",
@@ -22,12 +23,13 @@ private func conflict(
         ]
     }
     let time = 100_000_000_000
-    return [
+    let json: JSONValue = [
         "number": .integer(number), "table": "t", "key": ["pk": ["S": .string(key)]],
         "relation": .string(relation), "decidedAtNs": .integer(at),
         "winner": side("eu", time + margin, leads.winner, "2"),
         "loser": side("us", time, leads.loser, "1"),
     ]
+    return json.filled()
 }
 
 @Suite("Conflicts have one number in all regions, for good") struct ConflictIndexTests {
@@ -137,20 +139,22 @@ private func conflict(
 
 @Suite("A conflict tells who won, what was lost and whose clock was off")
 struct ConflictStoryTests {
-    private func story(_ json: JSONValue, _ clocks: [WrongClock] = []) throws -> JSONValue {
+    private func story(_ json: NodeAPI.Conflict, _ clocks: [WrongClock] = []) throws
+        -> SupervisorAPI.Conflict
+    {
         var index = ConflictIndex()
         index.take([json], of: .init(region: "us", partition: 1))
         _ = index.settle { _, _ in true }
-        return ConflictStory.json(try #require(index.entry(1)), json, WrongClock.log(clocks))
+        return ConflictStory.report(try #require(index.entry(1)), json, WrongClock.log(clocks))
     }
 
-    private func text(_ story: JSONValue) -> String? {
-        ConflictView.text(wrongClock: story["wrongClock"] ?? .null)
+    private func text(_ story: SupervisorAPI.Conflict) -> String? {
+        ConflictView.wrongClock(story)
     }
 
     @Test("only what differs is told")
     func differences() throws {
-        let story = try self.story(conflict(1, key: "x", at: 1))
+        let story = JSONValue(encoding: try self.story(conflict(1, key: "x", at: 1)))
         #expect(story["id"] == "c1" && story["marginNs"] == 5_000_000)
         #expect(
             story["differences"] == [["attribute": "n", "won": ["N": "2"], "lost": ["N": "1"]]]
@@ -184,7 +188,7 @@ struct ConflictStoryTests {
     }
 
     /// "eu" wins, at 100 s and 5 ms by its stamp; leads are in milliseconds.
-    private func skewed(_ winner: Int?, _ loser: Int?) -> JSONValue {
+    private func skewed(_ winner: Int?, _ loser: Int?) -> NodeAPI.Conflict {
         let leads = [winner, loser].map { $0.map { JSONValue.integer($0 * 1_000_000) } ?? .null }
         return conflict(1, key: "x", at: 1, leads: (leads[0], leads[1]))
     }
@@ -322,7 +326,7 @@ private struct WrongClock: Sendable {
                 ],
             ]
         }
-        census.take(answers, askedAt: 1, heardAt: 2)
+        census.take(answers.map { $0.filled() as NodeAPI.Changes }, askedAt: 1, heardAt: 2)
         return census
     }
 
@@ -345,7 +349,7 @@ private struct WrongClock: Sendable {
             let clocks = ClockArchive(regions: ["us", "eu"], path: path + ".clocks")
             let report = await ConflictArchive(nodes, clocks, path: path).latest(max: 10)
             unlink(path)
-            return report
+            return JSONValue(encoding: report)
         }
     }
 

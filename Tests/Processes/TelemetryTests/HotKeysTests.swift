@@ -1,3 +1,4 @@
+import ControlAPI
 import JSON
 import Primitives
 import Telemetry
@@ -23,7 +24,7 @@ import Testing
                 "total": .integer(writes.reduce(0) { $0 + 3 * $1.count }),
                 "othersMax": .integer(3 * writes[5].count), "keys": .array(keys),
             ]
-            merged.merge(HotKeys(list, .accessedKeys))
+            merged.merge(HotKeys(list.filled(), .accessedKeys))
             merged.trim(to: 8)
         }
         #expect(merged.total == truth.values.reduce(0, +))
@@ -44,7 +45,7 @@ import Testing
                 ["key": "", "writes": 1],
             ],
         ]
-        let keys = HotKeys(list, .accessedKeys)
+        let keys = HotKeys(list.filled(), .accessedKeys)
         var writer = ByteWriter()
         keys.encode(into: &writer)
         var reader = ByteReader(writer.bytes)

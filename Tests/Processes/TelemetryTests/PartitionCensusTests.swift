@@ -1,21 +1,23 @@
 import ClusterReports
 import CommandKit
+import ControlAPI
 import JSON
 import Telemetry
 import Testing
 
 @Suite("What is shown of partitions") struct PartitionCensusTests {
-    private func answer(_ replica: JSONValue, place: JSONValue = .null) -> JSONValue {
+    private func answer(_ replica: JSONValue, place: JSONValue = .null) -> NodeAPI.Partitions {
         let half: JSONValue = "8000000000000000"
         let partitions: JSONValue = [
-            ["id": 1, "to": half, "nodes": ["a", "b"]],
+            ["id": 1, "from": "0000000000000000", "to": half, "nodes": ["a", "b"]],
             ["id": 2, "from": half, "nodes": ["a", "b"]],
         ]
         let table: JSONValue = [
             "table": "t", "index": .null, "bornWith": 2, "partitions": partitions,
             "replicas": [replica], "place": place, "keyForm": "pk",
         ]
-        return ["catalogVersion": 3, "periodNs": 5_000_000_000, "tables": [table]]
+        let json: JSONValue = ["catalogVersion": 3, "periodNs": 5_000_000_000, "tables": [table]]
+        return json.filled()
     }
 
     private let leader: JSONValue = [
@@ -28,11 +30,11 @@ import Testing
     ]
 
     @Test("heat and sketches of all replicas add up, with their errors") func sums() {
-        let answers: [(node: String, answer: JSONValue)] = [
+        let answers: [(node: String, answer: NodeAPI.Partitions)] = [
             ("a", self.answer(self.leader)), ("b", self.answer(self.follower)),
         ]
-        let json = PartitionCensus(region: "r", answers).json
-        let partition = json[0].list("partitions")[0]
+        let tables = PartitionCensus(region: "r", answers).listing
+        let partition = JSONValue(encoding: tables[0].partitions[0])
         #expect(partition["readUnits"] == 40 && partition["writeUnits"] == 70)
         #expect(
             partition["hottestKeys"] == [
@@ -40,16 +42,16 @@ import Testing
                 ["key": "j", "unitsMin": 1, "unitsMax": 6],
             ]
         )
-        let text = PartitionView(["tables": .array(json)], .plain).text
+        let text = PartitionView(.init { $0.tables = tables }, .plain).text
         #expect(text.contains("hot key: k consumes 60 to 64 units/s, in partition 1"))
         #expect(!text.contains("hot key: j"))
     }
 
     @Test("what a silent replica serves, and a leaderless partition holds, is not zero")
     func unknown() {
-        let json = PartitionCensus(region: "r", [("b", self.answer(self.follower))]).json
-        let partition = json[0].list("partitions")[0]
-        #expect(Measured("readUnits", of: partition) == .atLeast(30))
+        let tables = PartitionCensus(region: "r", [("b", self.answer(self.follower))]).listing
+        let partition = JSONValue(encoding: tables[0].partitions[0])
+        #expect(partition["readUnits"] == .null && partition["readUnitsMin"] == 30)
         #expect(partition["bytes"] == .null && partition["leader"] == .null)
         #expect(partition.list("hottestKeys").first?["unitsMax"] == .null)
     }
@@ -57,7 +59,11 @@ import Testing
     @Test("a split by hand goes by a key, by the bytes, or by the tokens") func orders() {
         func order(_ wish: JSONValue, lead: JSONValue, place: JSONValue = .null) -> ReshapeOrder {
             let answer = self.answer(["id": 1, "lead": lead], place: place)
-            return ReshapeOrder(wish, isMerge: false, PartitionCensus(region: "r", [("a", answer)]))
+            return ReshapeOrder(
+                wish.filled(),
+                isMerge: false,
+                PartitionCensus(region: "r", [("a", answer)])
+            )
         }
         let first: JSONValue = ["table": "t", "partition": 1]
         #expect(order(first, lead: ["term": 1]) == .survey(partition: 1, node: "a"))

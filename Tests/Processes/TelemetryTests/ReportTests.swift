@@ -1,12 +1,13 @@
 import CommandKit
+import ControlAPI
 import JSON
 import Primitives
 import Telemetry
 import Testing
 
 @Suite("Lag of a region is merged from its nodes' counts") struct LagReportTests {
-    private func answer(_ histogram: JSONValue, count: Int, max: Int) -> JSONValue {
-        [
+    private func answer(_ histogram: JSONValue, count: Int, max: Int) -> NodeAPI.Lag {
+        let json: JSONValue = [
             "inbound": [
                 [
                     "table": "t", "source": "a", "destination": "b", "window": 60,
@@ -20,6 +21,7 @@ import Testing
                 ]
             ],
         ]
+        return json.filled()
     }
 
     private let route = LagReport.Route(table: "t", source: "a", destination: "b")
@@ -32,8 +34,8 @@ import Testing
             self.answer([[10, 1], [20, 1]], count: 2, max: 7),
             self.answer([[20, 5], [3, 2]], count: 7, max: 5),
         ] {
-            report.addArrivals(answer)
-            report.addBacklogs(answer)
+            report.addArrivals(answer.inbound)
+            report.addBacklogs(answer.outbound)
         }
         #expect(report.routes == [self.route, self.back])
         #expect(report.windows[self.route]?.map(\.count) == [9])
@@ -45,12 +47,10 @@ import Testing
     @Test("what passed before changes were sent is told apart from the way")
     func untilSent() {
         var answer = self.answer([[100, 3]], count: 3, max: 700)
-        var inbound = answer["inbound"]?.array?.first ?? .null
-        inbound["untilSent"] = [[.integer(LogLinearBuckets.bucket(of: 90_000)), 3]]
-        answer["inbound"] = [inbound]
+        answer.inbound[0].untilSent = [[UInt64(LogLinearBuckets.bucket(of: 90_000)), 3]]
         var report = LagReport()
-        report.addArrivals(answer)
-        let median = report.json(now: 0).first?["untilSentP50Us"]?.int ?? 0
+        report.addArrivals(answer.inbound)
+        let median = report.entries(now: 0).first?.untilSentP50Us ?? 0
         #expect((89...91).contains(median), "\(median)")
     }
 
@@ -60,8 +60,8 @@ import Testing
             backlogs: [self.route: .none, self.back: .unknown(heardAt: nil)],
             silent: ["b"]
         )
-        report.addArrivals(["inbound": []])
-        let entries = report.json(now: 0)
+        report.addArrivals([])
+        let entries = report.entries(now: 0).map { JSONValue(encoding: $0) }
         #expect(entries.map { $0["source"]?.string } == ["a", "b"])
         #expect(entries.map { $0["count"] } == [.null, 0])
         #expect(entries.map { $0["p50Us"] } == [.null, .null])
@@ -71,29 +71,29 @@ import Testing
     @Test("a count is not whole while its window reaches back to the end of a node")
     func blindness() {
         var report = LagReport()
-        report.addArrivals(self.answer([[10, 1]], count: 1, max: 7))
+        report.addArrivals(self.answer([[10, 1]], count: 1, max: 7).inbound)
         report.blindUntil = ["b": .seconds(100)]
-        #expect(report.json(now: .seconds(159)).first?["isWhole"] == false)
-        #expect(report.json(now: .seconds(161)).first?["isWhole"] == true)
+        #expect(report.entries(now: .seconds(159)).first?.isWhole == false)
+        #expect(report.entries(now: .seconds(161)).first?.isWhole == true)
     }
 
     @Test("merging is independent of the order and of how counts are spread over nodes")
     func histogramMerge() {
         let pieces: [LagHistogram] = [[[5, 1], [900, 2]], [[900, 1], [6, 4]], [[1, 1]]].map {
-            LagHistogram(json: $0)
+            LagHistogram($0)
         }
         var forward = LagHistogram()
         var backward = LagHistogram()
         for piece in pieces { forward.merge(piece) }
         for piece in pieces.reversed() { backward.merge(piece) }
         #expect(forward == backward)
-        #expect(forward == LagHistogram(json: [[1, 1], [5, 1], [6, 4], [900, 3]]))
+        #expect(forward == LagHistogram([[1, 1], [5, 1], [6, 4], [900, 3]]))
         #expect(forward.total == 9)
     }
 
     @Test("quantiles take the bucket in which the rank falls")
     func quantiles() {
-        let histogram = LagHistogram(json: [[10, 50], [20, 40], [100, 10]])
+        let histogram = LagHistogram([[10, 50], [20, 40], [100, 10]])
         #expect(histogram.quantile(perMille: 500) == 10)
         #expect(histogram.quantile(perMille: 501) == 20)
         #expect(histogram.quantile(perMille: 900) == 20)
@@ -109,18 +109,13 @@ import Testing
     )
     func buckets(value: UInt64) throws {
         let bucket = LogLinearBuckets.bucket(of: value)
-        let histogram = LagHistogram(json: [[.integer(bucket), 1]])
+        let histogram = LagHistogram([[UInt64(bucket), 1]])
         let middle = try #require(histogram.quantile(perMille: 500))
         #expect(abs(Double(middle) - Double(value)) <= Double(value) * 0.01)
     }
 
-    @Test("nonsense in an answer is left out")
+    @Test("malformed pairs are left out")
     func nonsense() {
-        var report = LagReport()
-        report.addArrivals(["inbound": [["table": "t"], 5], "outbound": "x"])
-        report.addBacklogs(["outbound": "x"])
-        report.addArrivals(.null)
-        #expect(report.routes.isEmpty)
-        #expect(LagHistogram(json: [[1], ["a", 2], [-4, 1], [2, 3]]).total == 3)
+        #expect(LagHistogram([[1], [1, 2, 3], [2, 3]]).total == 3)
     }
 }

@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import JSON
 import Telemetry
 import Testing
@@ -27,13 +28,13 @@ private func node(_ led: [Int], isOn: Bool = true, isShortened: Bool = false) ->
 
 private func census(_ answers: JSONValue?...) -> StreamCensus {
     var census = StreamCensus()
-    for answer in answers { census.take(answer, of: "us") }
+    for answer in answers { census.take(answer.map { $0.filled() as NodeAPI.Streams }, of: "us") }
     return census
 }
 
 @Suite("Streams, as all leaders together know them") struct StreamCensusTests {
     private func stream(_ census: StreamCensus) throws -> JSONValue {
-        try #require(census.json(of: "music").list("streams").first)
+        try #require(JSONValue(encoding: census.report(of: "music")).list("streams").first)
     }
 
     @Test("are whole when every partition is spoken for") func whole() throws {
@@ -42,7 +43,7 @@ private func census(_ answers: JSONValue?...) -> StreamCensus {
         #expect(stream["openShards"]?.int == 2 && stream["bytes"]?.int == 2_000)
         // Only what changed since then is there of every partition.
         #expect(stream["keptSinceNs"]?.uint64 == 2_000_000_000)
-        #expect(census(node([1, 2])).json(of: "other").list("streams").isEmpty)
+        #expect(census(node([1, 2])).report(of: "other").streams.isEmpty)
     }
 
     @Test("reach back as far as the two parents of a merge do") func merged() throws {
@@ -65,23 +66,23 @@ private func census(_ answers: JSONValue?...) -> StreamCensus {
         let census = census(node([1]), nil)
         let stream = try self.stream(census)
         #expect(stream["status"] == .null && stream["limit"] == .null)
-        let text = StreamTable(census.json(of: nil), .plain).text
+        let text = StreamTable(census.report(of: nil), .plain).text
         #expect(text.contains("≥ 1 ") && text.contains("≥ 1.0 kB"))
     }
 
     @Test("of a region that is silent are missing, not absent") func silent() {
-        let text = StreamTable(census(nil, nil).json(of: nil), .plain).text
+        let text = StreamTable(census(nil, nil).report(of: nil), .plain).text
         #expect(text.contains("no node in us responds"))
     }
 
     @Test("tell when they forget by size, and whose table is gone") func ends() throws {
         let short = census(node([1]), node([2], isShortened: true))
         #expect(try self.stream(short)["limit"]?.string == "size")
-        #expect(short.shortened.array?.count == 1 && census(node([1, 2])).shortened == [])
-        let status: JSONValue = ["shortStreams": short.shortened]
-        #expect(StatusView(status, .plain).text.contains("stream-limit"))
+        #expect(short.shortStreams.count == 1 && census(node([1, 2])).shortStreams.isEmpty)
+        let status: JSONValue = ["shortStreams": JSONValue(encoding: short.shortStreams)]
+        #expect(StatusView(status.filled(), .plain).text.contains("stream-limit"))
         let gone = census(node([1, 2], isOn: false))
         #expect(try self.stream(gone)["status"]?.string == "DISABLED")
-        #expect(StreamTable(gone.json(of: nil), .plain).text.contains("table deleted"))
+        #expect(StreamTable(gone.report(of: nil), .plain).text.contains("table deleted"))
     }
 }

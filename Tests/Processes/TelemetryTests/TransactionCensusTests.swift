@@ -1,5 +1,6 @@
 import ClusterCommands
 import CommandKit
+import ControlAPI
 import JSON
 import Telemetry
 import Testing
@@ -38,9 +39,9 @@ private func node(
 private func census(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue {
     let route = LagReport.Route(table: "bank", source: "us", destination: "eu")
     var census = TransactionCensus(backlog.map { [route: $0] } ?? [:], countedAt: 20 * second)
-    census.take(node(committed: 2), of: "us")
-    for answer in eu { census.take(answer, of: "eu") }
-    return census.json
+    census.take(node(committed: 2).filled() as NodeAPI.Transactions, of: "us")
+    for answer in eu { census.take(answer.map { $0.filled() as NodeAPI.Transactions }, of: "eu") }
+    return JSONValue(encoding: census.report)
 }
 
 @Suite("What a region saw of another's transactions") struct TransactionCensusTests {
@@ -72,7 +73,7 @@ private func census(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue 
             #expect(way["untold"]?.int == 1)
             #expect(way["maxUs"] == .null)
             #expect(json.texts("silent") == (other == nil ? ["eu"] : []))
-            let text = TransactionView(json, TextStyle(isColored: false)).text
+            let text = TransactionView(json.filled(), TextStyle(isColored: false)).text
             #expect(text.contains("1 unknown"))
         }
         // Nothing from then is still to arrive: it came where it is forgotten.
@@ -88,7 +89,10 @@ private func census(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue 
         let held: JSONValue = [
             "partition": "bank 2", "waitsFor": "bank 4", "items": 3, "ageNs": .integer(14 * second),
         ]
-        let text = TransactionView(census([node(held: [held])]), TextStyle(isColored: false)).text
+        let text = TransactionView(
+            census([node(held: [held])]).filled(),
+            TextStyle(isColored: false)
+        ).text
         #expect(text.contains("locked: 3 items in partition bank 2 of eu, for 14.0 s: partition"))
     }
 }

@@ -30,7 +30,8 @@ private let quarter: JSONValue = "4000000000000000"
         }
         let table: JSONValue = [
             "name": "t", "partitions": [2, 3], "cuts": [half], "regions": self.linked,
-            "retired": counts[1] == nil ? [] : [["id": 1]],
+            "retired": counts[1] == nil
+                ? [] : [["id": 1, "from": "0000000000000000", "owes": true]],
         ]
         return ["catalogVersion": 5, "tables": [table], "replicas": .array(replicas)]
     }
@@ -52,7 +53,7 @@ private let quarter: JSONValue = "4000000000000000"
     private func census(_ rounds: [JSONValue?]...) -> ChangeCensus {
         var census = ChangeCensus(regions: ["us", "eu"])
         for (at, answers) in zip(UInt64(1)..., rounds) {
-            census.take(answers, askedAt: at * second, heardAt: at * second)
+            census.take(json: answers, askedAt: at * second, heardAt: at * second)
         }
         return census
     }

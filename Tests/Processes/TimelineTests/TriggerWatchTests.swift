@@ -1,5 +1,5 @@
+import ControlAPI
 import Dashboard
-import JSON
 import Telemetry
 import Testing
 import Timeline
@@ -16,13 +16,12 @@ private struct Partition {
     /// Its leader answers.
     var isThere = true
 
-    func json(_ place: Int) -> JSONValue {
-        [
-            "id": "t1", "partition": .integer(place), "taken": .integer(self.taken),
-            "abandoned": .integer(self.abandoned), "failures": .integer(self.failures),
-            "lastError": self.error.map { .string($0) } ?? .null,
-            "oldestAgeNs": self.age.map { .integer($0) } ?? .null,
-        ]
+    func reader(_ place: Int) -> NodeAPI.TriggerReader {
+        .init {
+            ($0.id, $0.partition, $0.isCurrent) = ("t1", UInt64(place), true)
+            ($0.taken, $0.abandoned) = (UInt64(self.taken), UInt64(self.abandoned))
+            ($0.failures, $0.lastError, $0.oldestAgeNs) = (self.failures, self.error, self.age)
+        }
     }
 }
 
@@ -41,14 +40,15 @@ private struct Partition {
         _ partitions: Partition...,
         at time: UInt64
     ) throws -> (trigger: Moment.Trigger, events: [String]) {
-        let known: JSONValue = [
-            "id": "t1", "table": "orders", "function": "mailer", "enabled": true, "partitions": 2,
-        ]
-        let answers = partitions.enumerated().map { place, partition -> JSONValue? in
-            let triggers: JSONValue = [
-                "triggers": [known], "readers": [partition.json(place + 1)],
-            ]
-            return partition.isThere ? ["catalogVersion": 1, "triggers": triggers] : nil
+        let known = NodeAPI.Trigger {
+            ($0.id, $0.table, $0.function) = ("t1", "orders", "mailer")
+            ($0.enabled, $0.partitions) = (true, 2)
+        }
+        let answers = partitions.enumerated().map { place, partition -> NodeAPI.Changes? in
+            var triggers = NodeAPI.TriggerProgress()
+            (triggers.triggers, triggers.readers) = ([known], [partition.reader(place + 1)])
+            guard partition.isThere else { return nil }
+            return NodeAPI.Changes { ($0.catalogVersion, $0.triggers) = (1, triggers) }
         }
         self.census.take(answers, askedAt: time * second, heardAt: time * second)
         let (figures, events) = self.watch.look(self.census, now: time * second)

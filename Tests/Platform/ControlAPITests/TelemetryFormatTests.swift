@@ -1,0 +1,46 @@
+import ControlAPI
+import Foundation
+import JSON
+import Testing
+
+@Suite struct TelemetryFormatTests {
+    private typealias API = SupervisorAPI
+
+    private static let types: [String: any Message.Type] = [
+        "lag": API.Lag.self, "indexLag": API.IndexLag.self, "conflicts": API.Conflicts.self,
+        "conflict": API.Conflict.self, "transactions": API.Transactions.self,
+        "diff": API.Diff.self, "verify": API.Diff.self, "streams": API.Streams.self,
+        "rollShards": API.RolledShards.self, "triggers": API.Triggers.self,
+        "partitions": API.Partitions.self, "splitPartition": API.Reshape.self,
+        "capacity": API.Capacity.self, "daxUse": API.DaxUse.self, "flushDax": API.DaxFlush.self,
+        "filmSize": API.FilmSize.self, "createSample": API.Sample.self,
+        "node.usage": NodeAPI.Usage.self,
+    ]
+
+    /// The path and the value of every scalar, null and empty array.
+    private func leaves(_ json: JSONValue, at path: String = "") -> Set<String> {
+        if let members = json.members {
+            return Set(members.flatMap { self.leaves($0.value, at: "\(path).\($0.name)") })
+        }
+        guard let array = json.array, !array.isEmpty else { return ["\(path) = \(json.pretty())"] }
+        return Set(array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") })
+    }
+
+    @Test func recordedResponsesDecodeAndEncodeUnchanged() throws {
+        var file = URL(fileURLWithPath: #filePath)
+        for _ in 0..<3 { file.deleteLastPathComponent() }
+        file.appendPathComponent("Formats/telemetry-responses.txt")
+        var seen: Set<String> = []
+        for line in try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
+        where !line.hasPrefix("#") {
+            let name = String(line.prefix { $0 != " " })
+            let json = try JSONValue(parsing: Array(line.utf8.dropFirst(name.count + 1)))
+            let type = try #require(Self.types[name])
+            let copy = JSONValue(encoding: try json.decoded(as: type))
+            let changed = self.leaves(copy).symmetricDifference(self.leaves(json))
+            #expect(changed.isEmpty, "\(name)")
+            seen.insert(name)
+        }
+        #expect(seen == Set(Self.types.keys))
+    }
+}
