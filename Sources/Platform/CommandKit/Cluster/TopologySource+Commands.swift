@@ -1,3 +1,4 @@
+import ControlAPI
 public import Topology
 
 extension TopologySource {
