@@ -46,13 +46,12 @@ extension Supervisor {
         router.allowRemote(SupervisorAPI.heal)
         router.allowRemote(SupervisorAPI.healFault)
         router.allowRemote(SupervisorAPI.healAll)
-        // BRIDGE
-        for path in [
-            "route", "streams/roll", "partitions/split", "partitions/merge", "dax/flush",
-            "usage/collect",
-        ] {
-            router.allowRemote(Route<NoParameters, JSONValue>(.post, "/v1/" + path, ""))
-        }
+        router.allowRemote(SupervisorAPI.switchRoute)
+        router.allowRemote(SupervisorAPI.rollShards)
+        router.allowRemote(SupervisorAPI.splitPartition)
+        router.allowRemote(SupervisorAPI.mergePartitions)
+        router.allowRemote(SupervisorAPI.flushDax)
+        router.allowRemote(SupervisorAPI.collectUsage)
     }
 
     private func page(_ request: ControlRequest) -> ServerAnswer? {
