@@ -91,6 +91,12 @@ struct OpenAPI {
         }
         let body = Self.content(self.schema(JSONShape(of: route.response)), as: route.mediaType)
         var responses: JSONValue = ["200": ["description": "Success.", "content": body]]
+        if route.path == SupervisorAPI.splitPartition.path {
+            let pending = Self.content(
+                self.schema(JSONShape(of: SupervisorAPI.Reshape.Pending.self))
+            )
+            responses["202"] = ["description": "Repeat the request with `id`.", "content": pending]
+        }
         for (status, _) in Self.errors {
             responses[status] = ["$ref": .string("#/components/responses/" + status)]
         }
