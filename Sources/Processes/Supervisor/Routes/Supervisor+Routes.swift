@@ -81,7 +81,7 @@ extension Supervisor {
             guard let page = self.page($0) else { preconditionFailure("no page at \($0.path)") }
             return page
         }
-        router.addRaw(Routes.film, handler: page)
+        router.addRaw(SupervisorAPI.film, handler: page)
         router.addRaw(Routes.liveFilm, mediaType: "text/event-stream", handler: page)
         router.addRaw(Routes.moment, mediaType: "text/html", handler: page)
     }
@@ -90,7 +90,6 @@ extension Supervisor {
 /// The routes that no command calls with a typed client.
 private enum Routes {
     struct FaultWords: Message { var words: [String] = [] }
-    struct FilmQuery: Message { var last: UInt64? }
     struct LiveFilmQuery: Message { var last, every: UInt64? }
     struct MomentQuery: Message { var last, at: UInt64? }
 
@@ -103,11 +102,6 @@ private enum Routes {
         .get,
         "/metrics",
         "Returns the metrics in Prometheus's text format."
-    )
-    static let film = Route<FilmQuery, JSONValue>(
-        .get,
-        "/v1/film",
-        "Returns the dashboard's recording of the last seconds."
     )
     static let liveFilm = Route<LiveFilmQuery, String>(
         .get,
