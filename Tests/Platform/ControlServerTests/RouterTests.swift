@@ -90,7 +90,9 @@ private struct Report: Message {
         ]
         let schemas = try self.description(at: "components", "schemas")
         #expect(
-            schemas?["Report"] == ["type": "object", "properties": properties, "required": ["rows"]]
+            schemas?["Report"] == [
+                "type": "object", "properties": properties, "required": ["rows"],
+            ]
         )
         #expect(
             schemas?["Report.Row"]?["properties"]?["counts"]
