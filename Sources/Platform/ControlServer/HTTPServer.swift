@@ -29,7 +29,6 @@ public struct ControlRequest: Sendable {
         (self.isRemote, self.isWanted) = (isRemote, isWanted)
     }
 
-    public var json: JSONValue { (try? JSONValue(parsing: self.body)) ?? .null }
     public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
 }
 

@@ -38,18 +38,8 @@ import JSON
         mediaType: String = "application/json",
         handler: @escaping @MainLoop (ControlRequest) async -> ServerAnswer
     ) {
-        self.append(RouteDescription(route, mediaType: mediaType)) { http, _ in await handler(http)
-        }
-    }
-
-    public mutating func addUntyped(
-        _ method: HTTPMethod,
-        _ path: String,
-        handler: @escaping @MainLoop (ControlRequest) async -> ControlAnswer
-    ) {
-        let path = path.hasSuffix("/") ? path + "{id}" : path
-        self.addRaw(Route<NoParameters, JSONValue>(method, path, path)) {
-            .control(await handler($0))
+        self.append(RouteDescription(route, mediaType: mediaType)) { http, _ in
+            await handler(http)
         }
     }
 
@@ -87,14 +77,6 @@ import JSON
             return .control(.error(403, message, hint: "Send it from the cluster's machine."))
         }
         return await entry.handler(request, self)
-    }
-
-    // BRIDGE
-    public func answer(_ request: ControlRequest) async -> ControlAnswer {
-        guard case .control(let answer) = await self.respond(to: request) else {
-            preconditionFailure("\(request.path) is a raw route")
-        }
-        return answer
     }
 
     private mutating func append(_ route: RouteDescription, handler: @escaping Handler) {

@@ -48,12 +48,4 @@ public struct PartialErrors: Hashable, Sendable {
             + (self.operations.isEmpty ? "requests" : NameList.text(self.operations, max: 3))
             + (self.table.map { " on \($0)" } ?? "")
     }
-
-    /// As the gateway reads it.
-    public var json: JSONValue {
-        [
-            "error": .string(self.error), "operations": .array(self.operations.map { .string($0) }),
-            "table": self.table.map { .string($0) } ?? .null, "sharePpm": .integer(self.perMillion),
-        ]
-    }
 }

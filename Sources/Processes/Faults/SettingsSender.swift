@@ -78,11 +78,7 @@ import Topology
     private func send(endpointOf region: Int) async -> [String] {
         _ = await self.processes.gateway.serves(withinMilliseconds: 2_000)
         guard !self.cluster.topology.regions[region].isGone else { return [] }
-        guard
-            let body: GatewayAPI.Endpoint = try? JSONValue(
-                encoding: self.processes.endpointSettings(of: region)
-            ).decoded()
-        else { return [] }  // BRIDGE
+        let body = self.processes.endpointSettings(of: region)
         let result = await self.cluster.http.send(
             GatewayAPI.setEndpoint.request(body, port: self.cluster.ports.gateway)
         )

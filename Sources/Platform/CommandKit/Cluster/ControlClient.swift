@@ -4,7 +4,7 @@ import HTTP
 import HTTPClient
 public import JSON
 
-/// Asks a running supervisor one thing and waits for the answer.
+/// Calls a running supervisor's routes, and blocks until it responds.
 public struct ControlClient: Sendable {
     public let cluster: ClusterState
 
@@ -60,26 +60,14 @@ public struct ControlClient: Sendable {
         }
     }
 
-    /// - Throws: ``ClusterError`` with what the supervisor said, or why it said nothing.
-    public func ask(
+    private func send(
         _ method: String,
         _ target: String,
-        _ body: JSONValue? = nil,
-        timeoutMilliseconds: Int = 60_000
-    ) throws(ClusterError) -> JSONValue {
-        let answer = try self.send(method, target, body, timeoutMilliseconds: timeoutMilliseconds)
-        guard answer.status == 200 else { throw Self.error(answer.json, answer.status) }
-        return answer.json
-    }
-
-    /// As ``ask(_:_:_:timeoutMilliseconds:)``, for answers whose body matters whatever their
-    /// status.
-    public func send(
-        _ method: String,
-        _ target: String,
-        _ body: JSONValue? = nil,
-        timeoutMilliseconds: Int = 60_000
-    ) throws(ClusterError) -> (status: Int, json: JSONValue) {
+        _ body: JSONValue?,
+        timeoutMilliseconds: Int
+    )
+        throws(ClusterError) -> (status: Int, json: JSONValue)
+    {
         if let standstill = self.cluster.standstill { throw standstill }
         let port = self.cluster.controlPort
         let request = HTTPRequestBuilder.control(method, target, host: "127.0.0.1:\(port)")
@@ -100,13 +88,6 @@ public struct ControlClient: Sendable {
         throw ClusterError(
             "the supervisor of \(self.cluster.name) closed the connection without a response",
             hint: "Check that it is running: atoll status"
-        )
-    }
-
-    public static func error(_ json: JSONValue, _ status: Int) -> ClusterError {
-        ClusterError(
-            json["error"]?.string ?? "the supervisor returned HTTP \(status)",
-            hint: json["hint"]?.string ?? ""
         )
     }
 }

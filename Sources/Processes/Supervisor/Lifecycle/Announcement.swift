@@ -75,18 +75,18 @@ import Tracing
     func announce() async {
         let trips = await self.measureRoundTrips()
         self.cluster.say(self.endpointTable)
-        if let hosts = self.processes.hosts?.report(self.processes.nodes) {
+        if let hosts = self.processes.hosts?.status(self.processes.nodes) {
             self.cluster.say(
-                String(HostView(["hosts": hosts], self.cluster.style).text(indent: 2).dropLast())
+                String(HostView(hosts, self.cluster.style).text(indent: 2).dropLast())
             )
         }
         let dax = DaxTables(
-            clusters: self.processes.dax.clusters.map(\.json),
+            clusters: self.processes.dax.clusters.map(\.status),
             style: self.cluster.style
         ).endpoints
         if !dax.isEmpty { self.cluster.say(String(dax.dropLast())) }
-        if let status = await self.processes.routes.status() {
-            let doors = RouteView(json: status, style: self.cluster.style).doors
+        if let status = await self.processes.routes.routing() {
+            let doors = RouteView(status, self.cluster.style).doors
             for line in doors.split(separator: "\n") { self.cluster.say("  " + line) }
         }
         self.tellOfDoors()
