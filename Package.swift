@@ -376,8 +376,10 @@ let platform = folder(
         module("TLS", ["CTLS", "EventLoop"]),
         tests("CiphersTests", ["Ciphers", "TestSupport"]),
         tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
+        tests("ClusterReportsTests", ["ClusterReports", "ControlAPI", "Primitives"]),
         tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
-        tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON", "Primitives"]),
+        tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON"]),
+        tests("ControlServerTests", ["CommandKit", "ControlAPI", "ControlServer", "HTTP", "JSON"]),
         tests("DashboardTests", ["Dashboard", "JSON"]),
         tests("EventLoopTests", ["EventLoop", "TestSupport"]),
         tests(
@@ -414,9 +416,9 @@ let processes = folder(
         module(
             "Telemetry",
             [
-                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit",
-                "ControlServer", "Dashboard", "EventLoop", "FaultModel", "HTTP", "HTTPClient",
-                "JSON", "Pricing", "Primitives", "Throttling", "Topology",
+                "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
+                "Dashboard", "EventLoop", "FaultModel", "HTTPClient", "JSON", "Pricing",
+                "Primitives", "Throttling", "Topology",
             ]
         ),
         module(
@@ -504,18 +506,19 @@ let processes = folder(
         module(
             "TableJobs",
             [
-                "Ciphers", "CommandKit", "Compression", "DataModel", "DynamoAPI", "EventLoop",
-                "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore", "PITRArchive",
-                "PartitionStore", "Primitives", "RocksStore",
+                "Ciphers", "CommandKit", "Compression", "ControlAPI", "DataModel", "DynamoAPI",
+                "EventLoop", "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore",
+                "PITRArchive", "PartitionStore", "Primitives", "RocksStore",
             ]
         ),
-        tests("AgentTests", ["Agent", "Primitives", "Supervisor"]),
+        tests("AgentTests", ["Agent", "ControlAPI", "Primitives", "Supervisor"]),
         tests("ClusterProcessesTests", ["ClusterProcesses", "Primitives"]),
         tests(
             "FaultsTests",
             [
-                "CommandKit", "ControlAPI", "FaultModel", "Faults", "HTTPClient", "JSON",
-                "Primitives", "Topology",
+                "ClusterFiles", "ClusterProcesses", "CommandKit", "ControlAPI", "EventLoop",
+                "FaultModel", "Faults", "HTTPClient", "JSON", "Primitives", "Telemetry",
+                "Topology",
             ]
         ),
         tests(
@@ -536,21 +539,21 @@ let processes = folder(
             "SupervisorTests",
             [
                 "ClusterCommands", "ClusterFiles", "ClusterProcesses", "ClusterReports",
-                "CommandKit", "JSON", "Primitives", "Supervisor",
+                "CommandKit", "ControlAPI", "JSON", "Primitives", "Supervisor",
             ]
         ),
         tests(
             "TelemetryTests",
             [
-                "ClusterCommands", "ClusterReports", "CommandKit", "Dashboard", "JSON",
-                "Primitives", "Telemetry", "Topology",
+                "ClusterCommands", "ClusterReports", "CommandKit", "ControlAPI", "Dashboard",
+                "JSON", "Primitives", "Telemetry", "Topology",
             ]
         ),
         tests(
             "TimelineTests",
             [
-                "CommandKit", "ControlServer", "Dashboard", "EventLoop", "HTTP", "JSON",
-                "Telemetry", "Timeline",
+                "CommandKit", "ControlAPI", "ControlServer", "Dashboard", "EventLoop", "HTTP",
+                "JSON", "Telemetry", "Timeline",
             ]
         ),
     ]
@@ -564,15 +567,16 @@ let cli = folder(
             "ClusterCommands",
             [
                 "AWSProtocols", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
-                "DNSFailover", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives", "Topology",
+                "DNSFailover", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives",
+                "Throttling", "Topology",
             ]
         ),
         module(
             "DataCommands",
             [
-                "CSQLite", "CommandKit", "Compression", "DataModel", "DynamoAPI", "EventLoop",
-                "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore", "Primitives",
-                "Topology", "YAML",
+                "CSQLite", "CommandKit", "Compression", "ControlAPI", "DataModel", "DynamoAPI",
+                "EventLoop", "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore",
+                "Primitives", "Topology", "YAML",
             ]
         ),
         module(
@@ -604,8 +608,8 @@ let cli = folder(
         module(
             "Demos",
             [
-                "ClusterFiles", "ClusterReports", "CommandKit", "EventLoop", "Experiments",
-                "HTTPClient", "JSON", "Primitives", "TableTemplates", "Topology",
+                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "EventLoop",
+                "Experiments", "HTTPClient", "JSON", "Primitives", "TableTemplates", "Topology",
             ]
         ),
         module("DeployManifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
@@ -620,22 +624,22 @@ let cli = folder(
         module(
             "SQLShell",
             [
-                "CEdit", "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON", "PartiQL",
-                "Primitives", "Topology",
+                "CEdit", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient", "JSON",
+                "PartiQL", "Primitives", "Topology",
             ]
         ),
         module(
             "SecurityCommands",
             [
-                "Audit", "Authorization", "Ciphers", "CommandKit", "EventLoop", "HTTP",
-                "HTTPClient", "IAMPolicy", "JSON", "Primitives", "Topology",
+                "Audit", "Authorization", "Ciphers", "CommandKit", "ControlAPI", "EventLoop",
+                "HTTP", "HTTPClient", "IAMPolicy", "JSON", "Primitives", "Topology",
             ]
         ),
         module(
             "SnapshotCommands",
             [
-                "ClusterFiles", "CommandKit", "Compression", "EventLoop", "JSON", "Primitives",
-                "Topology",
+                "ClusterFiles", "CommandKit", "Compression", "ControlAPI", "EventLoop", "JSON",
+                "Primitives", "Topology",
             ]
         ),
         module(
@@ -663,18 +667,18 @@ let cli = folder(
         ),
         tests(
             "DataCommandsTests",
-            ["ClusterCommands", "CommandKit", "DataCommands", "DataModel", "JSON"],
+            ["ClusterCommands", "CommandKit", "ControlAPI", "DataCommands", "DataModel", "JSON"],
             fixtures: ["Dumps"]
         ),
         tests(
             "ExperimentsTests",
             [
-                "Checkers", "ClusterCommands", "CommandKit", "Dashboard", "DataCommands", "Demos",
-                "ExperimentMetrics", "Experiments", "History", "JSON", "Primitives", "Replays",
-                "SimCommands", "Simulation", "TableTemplates", "Topology",
+                "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "Dashboard",
+                "DataCommands", "Demos", "ExperimentMetrics", "Experiments", "History", "JSON",
+                "Primitives", "Replays", "SimCommands", "Simulation", "TableTemplates", "Topology",
             ]
         ),
-        tests("TopUITests", ["Dashboard", "JSON", "TopUI"], fixtures: ["Screens"]),
+        tests("TopUITests", ["ControlAPI", "Dashboard", "JSON", "TopUI"], fixtures: ["Screens"]),
     ]
 )
 
