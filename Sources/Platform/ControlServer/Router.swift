@@ -1,6 +1,6 @@
 public import CommandKit
 public import ControlAPI
-public import HTTP
+import HTTP
 import JSON
 
 /// The route table of a control API, which dispatches requests and describes itself.

@@ -111,11 +111,6 @@ public final class HTTPClient {
             self.body = body
             self.timeoutMilliseconds = timeoutMilliseconds
         }
-
-        /// Requests the status of a node or the gateway.
-        public static func status(of port: UInt16, timeoutMilliseconds: UInt64 = 1_000) -> Request {
-            Request("GET", "/_atoll/status", port: port, timeoutMilliseconds: timeoutMilliseconds)
-        }
     }
 
     private let loop: EventLoop
