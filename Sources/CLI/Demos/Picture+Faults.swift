@@ -1,4 +1,3 @@
-import CommandKit
 public import ControlAPI
 
 extension Picture {

@@ -1,6 +1,5 @@
 import Checkers
 import Dashboard
-import HTTP
 import History
 import JSON
 import Simulation

@@ -2,7 +2,6 @@ public import CommandKit
 import Dashboard
 import EventLoop
 import Experiments
-import JSON
 import Primitives
 import SimCommands
 import Simulation

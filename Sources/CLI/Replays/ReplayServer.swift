@@ -3,7 +3,6 @@ import ControlServer
 import Dashboard
 import EventLoop
 import HTTP
-import JSON
 import SimCommands
 
 /// Shows one film on its page, until somebody ends it.

@@ -1,4 +1,3 @@
-import CommandKit
 import JSON
 
 /// Aligns the timeline of a real run with its report.

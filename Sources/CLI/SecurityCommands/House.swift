@@ -1,6 +1,5 @@
 import CommandKit
 import ControlAPI
-import EventLoop
 import HTTP
 import HTTPClient
 import JSON

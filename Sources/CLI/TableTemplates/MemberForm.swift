@@ -1,5 +1,3 @@
-import HTTP
-
 /// What a member of a table's description is in a request; a file has only texts.
 indirect enum MemberForm: Sendable {
     case text, number, flag

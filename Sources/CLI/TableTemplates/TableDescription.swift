@@ -1,4 +1,3 @@
-import CommandKit
 public import JSON
 
 /// A table to make: what `CreateTable` takes, where it is to have replicas, and what comes after.

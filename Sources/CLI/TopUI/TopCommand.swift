@@ -3,7 +3,6 @@ import ControlAPI
 import Dashboard
 import EventLoop
 import Glibc
-import JSON
 
 /// `atoll top`: a cluster in a terminal, live, or once as text.
 public enum TopCommand {

@@ -1,8 +1,6 @@
 public import CommandKit
-import EventLoop
 import Glibc
 public import JSON
-import Topology
 
 /// What the first start from a snapshot does beside all that any start does.
 ///

@@ -12,7 +12,7 @@ public struct ClusterPorts: Equatable, Sendable {
     /// Where nodes answer clients, by id.
     public var clients: [UInt16]
     /// Where nodes answer each other, by id.
-    public var peers: [UInt16]
+    var peers: [UInt16]
     /// The discovery port of the topology's DAX cluster, by rank; zero where there is none.
     public var dax: [UInt16] = []
     /// Of the global endpoint's proxy and name server; zero where there is none.

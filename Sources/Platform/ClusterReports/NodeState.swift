@@ -1,4 +1,3 @@
-import CommandKit
 public import ControlAPI
 
 /// All that is known of a node, and what `atoll status` calls it for that.

@@ -1,7 +1,6 @@
 public import CommandKit
 public import ControlAPI
 import DNSFailover
-import JSON
 import Primitives
 
 /// What `GET /v1/route` answers, for people.

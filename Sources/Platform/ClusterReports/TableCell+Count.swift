@@ -1,5 +1,4 @@
 public import CommandKit
-import ControlAPI
 
 extension TableCell {
     /// A number, or a dash if it is unknown.

@@ -1,7 +1,5 @@
 import CommandKit
 public import ControlAPI
-import HTTPClient
-public import JSON
 import Topology
 
 /// Errors that only some requests to an endpoint get: of operations, of a table, or by chance.

@@ -3,10 +3,7 @@ import ControlAPI
 import ControlServer
 import EventLoop
 import Glibc
-import HTTP
 import HTTPClient
-import JSON
-import Primitives
 import Topology
 
 /// Keeps one node on its host: starts it, does to its process what faults ask, and ends with it.

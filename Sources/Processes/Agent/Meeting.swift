@@ -3,7 +3,6 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import HTTPClient
-import JSON
 import Primitives
 import Topology
 

@@ -2,7 +2,6 @@ import DaxCore
 import DynamoAPI
 import GlobalReplication
 import HTTP
-import JSON
 import Primitives
 
 /// What a cache says and reads in the heads of HTTP's messages.

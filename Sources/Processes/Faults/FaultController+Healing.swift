@@ -1,5 +1,4 @@
 import ClusterProcesses
-import ClusterReports
 import CommandKit
 public import ControlAPI
 import Dashboard
@@ -7,7 +6,6 @@ import EventLoop
 import FaultModel
 import Glibc
 import HTTPClient
-import Primitives
 import Telemetry
 import Topology
 

@@ -2,7 +2,6 @@ import ClusterProcesses
 import CommandKit
 import ControlAPI
 import Dashboard
-import EventLoop
 public import FaultModel
 import Primitives
 import Telemetry

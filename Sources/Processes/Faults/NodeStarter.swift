@@ -4,7 +4,6 @@ public import CommandKit
 import ControlAPI
 import EventLoop
 public import FaultModel
-import HTTPClient
 import Primitives
 public import Telemetry
 import Topology

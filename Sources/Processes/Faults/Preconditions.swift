@@ -3,7 +3,6 @@ import ClusterProcesses
 import CommandKit
 import ControlAPI
 import FaultModel
-import HTTPClient
 import Primitives
 import Telemetry
 import Topology

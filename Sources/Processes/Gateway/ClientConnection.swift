@@ -1,7 +1,6 @@
 import Compression
 import EventLoop
 import HTTP
-import JSON
 import SigV4
 import TLS
 import Tracing

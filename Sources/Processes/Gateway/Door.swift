@@ -1,5 +1,4 @@
 public import ControlAPI
-import EventLoop
 public import HTTP
 import TLS
 

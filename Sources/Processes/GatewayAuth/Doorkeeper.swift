@@ -1,4 +1,3 @@
-import Audit
 import Authorization
 public import ControlAPI
 import DynamoAPI

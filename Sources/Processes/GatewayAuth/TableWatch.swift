@@ -2,7 +2,6 @@ import Authorization
 import ControlAPI
 import EventLoop
 import Gateway
-import HTTP
 import JSON
 
 /// What is known of the tables that requests name: their keys, tags and policies.

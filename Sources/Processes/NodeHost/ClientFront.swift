@@ -3,7 +3,6 @@ public import DynamoAPI
 public import EventLoop
 import Glibc
 public import HTTP
-import JSON
 public import NodeCore
 public import Primitives
 

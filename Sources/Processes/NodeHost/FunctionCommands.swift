@@ -1,6 +1,5 @@
 public import DynamoAPI
 public import EventLoop
-import HTTP
 import NodeCore
 
 /// The commands that triggers call: some run at once, the others wait for their turn.

@@ -1,12 +1,10 @@
 import Catalog
 import ControlAPI
 import DynamoAPI
-import EventLoop
 import GlobalReplication
 import NodeCore
 import Placement
 import Primitives
-import Topology
 
 /// Reports the counters from which the supervisor computes replication backlogs.
 extension NodeHost {

@@ -1,11 +1,9 @@
 import ControlAPI
 import DataModel
 import GlobalReplication
-import JSON
 import NodeCore
 import PartitionStore
 import Primitives
-import Topology
 
 /// Reports the conflict ledger of one partition.
 extension NodeHost {

@@ -1,7 +1,6 @@
 import Catalog
 import ControlAPI
 import DataModel
-import EventLoop
 import NodeCore
 import Placement
 import Primitives

@@ -1,13 +1,11 @@
 import ControlAPI
 import DataModel
 import DynamoAPI
-import EventLoop
 import GlobalReplication
 import JSON
 import NodeCore
 import PartitionStore
 import Primitives
-import Topology
 
 /// What some items are now, for whoever holds a cache against them: no read, so nothing counts it.
 extension NodeHost {

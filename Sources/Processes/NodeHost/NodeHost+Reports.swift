@@ -1,7 +1,6 @@
 import ControlAPI
 import DataModel
 import DynamoAPI
-import EventLoop
 import GlobalReplication
 import JSON
 import NodeCore

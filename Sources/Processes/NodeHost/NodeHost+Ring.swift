@@ -1,5 +1,4 @@
 import ControlAPI
-import EventLoop
 import Glibc
 import NodeCore
 import Placement

@@ -1,4 +1,3 @@
-import Catalog
 import ControlAPI
 import EventLoop
 import Glibc

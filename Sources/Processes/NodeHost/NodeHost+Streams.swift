@@ -1,10 +1,8 @@
 import ControlAPI
 import DynamoAPI
-import EventLoop
 import NodeCore
 import Primitives
 import RaftGroups
-import Topology
 
 /// The streams of the region, as far as this node leads their partitions.
 extension NodeHost {

@@ -1,8 +1,6 @@
 import ControlAPI
 import DynamoAPI
-import EventLoop
 import NodeCore
-import Primitives
 import Topology
 
 /// Reports consumed and provisioned capacity.

@@ -1,5 +1,4 @@
 import ControlAPI
-import EventLoop
 import NodeCore
 import Primitives
 import Topology

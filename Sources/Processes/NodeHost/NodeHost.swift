@@ -1,7 +1,6 @@
 import Ciphers
 import DynamoAPI
 import EventLoop
-import HTTP
 import Journaling
 import NodeCore
 import PartitionStore

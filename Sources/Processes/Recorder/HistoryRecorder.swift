@@ -1,5 +1,4 @@
 public import ControlAPI
-import DataModel
 import DynamoAPI
 public import EventLoop
 public import Gateway

@@ -1,4 +1,3 @@
-import ClusterFiles
 import CommandKit
 import ControlServer
 import EventLoop

@@ -2,9 +2,7 @@ import AWSServiceHosts
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import ControlAPI
 import ControlServer
-import Dashboard
 import EventLoop
 import Faults
 import Glibc

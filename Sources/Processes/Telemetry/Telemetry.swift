@@ -15,7 +15,7 @@ import Topology
     public let copies: CopyWatch
     public let usage: UsageDesk
     public private(set) lazy var caches = self.makeCacheWatch()
-    public private(set) lazy var trafficWatch = self.makeTrafficWatch()
+    private(set) lazy var trafficWatch = self.makeTrafficWatch()
     /// Receives the cache events that are too frequent for the log.
     public var onCacheEvent: (FilmEvent.Kind, String) -> Void = { _, _ in }
 

@@ -1,7 +1,6 @@
 import Dashboard
 import FaultModel
 import Primitives
-import Topology
 
 extension FaultPlan {
     /// How the lines from one region to another are, as the faults in force have them.

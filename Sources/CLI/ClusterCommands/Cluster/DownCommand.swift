@@ -1,6 +1,5 @@
 public import CommandKit
 import ControlAPI
-import EventLoop
 import Glibc
 
 /// `atoll down`: stops clusters and returns when nothing of them runs.

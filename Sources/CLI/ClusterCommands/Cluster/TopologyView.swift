@@ -1,7 +1,6 @@
 import ClusterFiles
 import ClusterReports
 import CommandKit
-import ControlAPI
 import DNSFailover
 public import JSON
 import Primitives

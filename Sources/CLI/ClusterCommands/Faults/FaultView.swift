@@ -1,6 +1,5 @@
 public import CommandKit
 public import ControlAPI
-import JSON
 
 /// Formats faults and their measurements as text.
 public struct FaultView {

@@ -1,4 +1,3 @@
-import ClusterReports
 import CommandKit
 public import ControlAPI
 public import Primitives

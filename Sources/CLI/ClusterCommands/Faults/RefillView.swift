@@ -3,7 +3,6 @@ import ControlAPI
 import EventLoop
 import Glibc
 import JSON
-import Primitives
 
 /// Follows nodes that came back empty until they hold again all that is placed on them.
 struct RefillView {

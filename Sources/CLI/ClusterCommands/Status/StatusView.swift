@@ -1,7 +1,6 @@
 import ClusterReports
 public import CommandKit
 public import ControlAPI
-import JSON
 
 /// `atoll status` for people: nodes, tables, faults and what happened last.
 public struct StatusView {

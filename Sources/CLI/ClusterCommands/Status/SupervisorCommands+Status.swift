@@ -1,7 +1,6 @@
 import ClusterReports
 import CommandKit
 import ControlAPI
-import JSON
 
 extension SupervisorCommands {
     func status() throws(ClusterError) -> Int32 {

@@ -1,6 +1,5 @@
 import CommandKit
 import ControlAPI
-import EventLoop
 import Glibc
 import HTTP
 import HTTPClient

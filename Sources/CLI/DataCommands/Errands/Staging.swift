@@ -1,7 +1,6 @@
 import CommandKit
 import ControlAPI
 import Glibc
-import JSON
 import ObjectStore
 
 /// A command's own folder in a bucket, through which a file passes on its way in or out.

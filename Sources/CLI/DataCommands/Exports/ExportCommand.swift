@@ -1,6 +1,5 @@
 import CommandKit
 import ControlAPI
-import DataModel
 import JSON
 
 /// `atoll table export`: ExportTableToPointInTime, and all that has to be done before and after it.

@@ -1,5 +1,3 @@
-import CommandKit
-
 /// Reads the tokens of one statement from the front.
 struct SQLCursor {
     var rest: ArraySlice<SQLToken>

@@ -1,4 +1,3 @@
-import HTTP
 import Primitives
 
 /// What backslashes and hexadecimal digits stand for in dumps.

@@ -1,6 +1,5 @@
 import CommandKit
 import ControlAPI
-import DataModel
 import Glibc
 import ImportExportFormats
 import JSON

@@ -1,4 +1,3 @@
-import CommandKit
 public import DataModel
 public import JSON
 

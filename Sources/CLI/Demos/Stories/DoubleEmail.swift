@@ -1,6 +1,5 @@
 import CommandKit
 import ControlAPI
-import JSON
 
 /// One order, a function in each of two regions, and the customer gets two e-mails.
 @MainLoop final class DoubleEmail: Demonstration {

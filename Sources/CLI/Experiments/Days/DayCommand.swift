@@ -1,5 +1,4 @@
 import CommandKit
-import JSON
 import Topology
 
 /// `atoll run` of an experiment on auto scaling: no cluster, and the same each time.

@@ -2,8 +2,6 @@ import CommandKit
 import ControlAPI
 import ExperimentMetrics
 import Glibc
-import HTTP
-import JSON
 import Primitives
 import Topology
 

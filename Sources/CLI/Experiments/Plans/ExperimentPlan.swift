@@ -1,6 +1,5 @@
 public import ControlAPI
 public import ExperimentMetrics
-import JSON
 public import Primitives
 import Topology
 

@@ -2,7 +2,6 @@ import ClusterCommands
 import CommandKit
 import ControlAPI
 import FaultModel
-import JSON
 import Primitives
 import Topology
 import YAML

@@ -1,6 +1,5 @@
 import CommandKit
 import ExperimentMetrics
-import JSON
 public import Primitives
 public import Topology
 import YAML

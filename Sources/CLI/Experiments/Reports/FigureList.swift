@@ -1,4 +1,3 @@
-import CommandKit
 import ExperimentMetrics
 import History
 import JSON

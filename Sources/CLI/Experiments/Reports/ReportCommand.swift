@@ -3,7 +3,6 @@ import EventLoop
 import ExperimentMetrics
 import Glibc
 import JSON
-import Primitives
 import Topology
 
 /// `atoll report`: a report again from a run that was kept, or of a cluster that was broken by

@@ -1,4 +1,3 @@
-import CommandKit
 public import JSON
 
 /// Several runs of one experiment as one report: what is habit, and what was luck.

@@ -2,9 +2,7 @@ import CommandKit
 import ControlAPI
 import DNSFailover
 import EventLoop
-import ExperimentMetrics
 import Glibc
-import History
 import JSON
 import Primitives
 import TableTemplates

@@ -1,7 +1,5 @@
-import CommandKit
 import ControlAPI
 import FaultModel
-import JSON
 import Primitives
 import Simulation
 import Topology

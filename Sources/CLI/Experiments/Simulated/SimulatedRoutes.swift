@@ -3,7 +3,6 @@ import DNSFailover
 import ExperimentMetrics
 import FaultModel
 import History
-import JSON
 import Primitives
 import Simulation
 import Topology

@@ -1,5 +1,4 @@
 import CommandKit
-import HTTP
 import PartiQL
 
 /// The shell as people have it: it reads a line, does what it says, and reads the next.

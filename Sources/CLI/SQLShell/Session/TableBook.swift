@@ -1,4 +1,3 @@
-import CommandKit
 import JSON
 
 /// What the shell has learnt of tables: their keys, indexes and attributes.

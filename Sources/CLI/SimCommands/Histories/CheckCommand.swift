@@ -2,7 +2,6 @@ import Checkers
 public import CommandKit
 import Glibc
 import History
-import JSON
 import Topology
 
 /// `atoll history check`: reads a history, runs the checkers over it, tells what they found.

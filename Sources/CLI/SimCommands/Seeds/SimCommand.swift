@@ -2,7 +2,6 @@ public import CommandKit
 import EventLoop
 import Glibc
 import History
-import JSON
 import Primitives
 import Simulation
 

@@ -1,4 +1,3 @@
-import CommandKit
 import ControlAPI
 public import JSON
 

@@ -1,6 +1,5 @@
 import ControlAPI
 import Dashboard
-import JSON
 
 /// The faults that have a key, each for what it can be done to.
 enum FaultKey: Character, CaseIterable {

@@ -1,4 +1,3 @@
-import CommandKit
 import Dashboard
 
 // The lag of one way, large, where there is room: of the one that is selected, or the latest.

@@ -1,4 +1,3 @@
-import CommandKit
 import Dashboard
 
 // The global endpoint and strong tables, a line each: where it leads, or who leads it; then the

@@ -4,7 +4,6 @@ import ControlAPI
 import FISService
 import FaultModel
 import Faults
-import HTTPClient
 import JSON
 import Primitives
 import Topology

@@ -1,6 +1,5 @@
 public import CommandKit
 public import Dashboard
-import EventLoop
 
 /// The supervisor's log, and the latest events for `atoll status`.
 @MainLoop public final class EventLog {

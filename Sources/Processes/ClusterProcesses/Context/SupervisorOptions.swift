@@ -2,7 +2,6 @@ public import ClusterFiles
 public import CommandKit
 public import EventLoop
 public import Primitives
-import Topology
 public import Tracing
 
 /// The options of `atoll up`.

@@ -2,7 +2,6 @@ import ClusterFiles
 public import CommandKit
 import ControlAPI
 import EventLoop
-import HTTPClient
 
 /// Takes a node out of the gateway's turn, so that it can stop without failing a request.
 @MainLoop public struct GatewayDrain {

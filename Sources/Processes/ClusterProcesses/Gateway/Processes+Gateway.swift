@@ -5,9 +5,7 @@ import Dashboard
 import EventLoop
 import FaultModel
 import Glibc
-import HTTPClient
 import JSON
-import Primitives
 import Topology
 
 /// Starts the gateway with the active faults, and logs its exits and restarts.

@@ -4,7 +4,6 @@ import ControlAPI
 import EventLoop
 import Glibc
 import HTTPClient
-import Topology
 
 extension Processes {
     /// The arguments that make a process record its part of the history.

@@ -1,9 +1,7 @@
 import ClusterFiles
 public import CommandKit
 public import ControlAPI
-import ControlServer
 public import DNSFailover
-import HTTPClient
 import JSON
 import Topology
 

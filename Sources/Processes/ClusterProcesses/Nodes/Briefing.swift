@@ -1,9 +1,7 @@
 import ClusterFiles
 public import CommandKit
 import ControlAPI
-import HTTP
 import HTTPClient
-import JSON
 
 /// Has the processes of a cluster read its charter and its file again when these have changed.
 ///

@@ -1,4 +1,3 @@
-import ClusterReports
 public import ControlAPI
 
 /// How far a node has been refilled since its disk was lost.

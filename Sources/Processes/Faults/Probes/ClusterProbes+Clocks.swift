@@ -4,7 +4,6 @@ public import ControlAPI
 import EventLoop
 public import FaultModel
 import Glibc
-import HTTPClient
 public import Topology
 
 /// A node's wall clock, compared with the machine's.

@@ -7,7 +7,6 @@ import EventLoop
 public import FaultModel
 public import HTTPClient
 import JSON
-import Primitives
 import Topology
 
 /// What a client met at an endpoint, and what it was to meet.

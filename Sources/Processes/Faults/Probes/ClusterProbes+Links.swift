@@ -2,7 +2,6 @@ import ClusterProcesses
 import CommandKit
 import ControlAPI
 public import FaultModel
-import Primitives
 
 extension ClusterProbes {
     func linkProbe(_ links: [DirectedLink], _ change: PlanChange) -> Probe {

@@ -1,8 +1,6 @@
 import ClusterProcesses
-import CommandKit
 import ControlAPI
 import FaultModel
-import HTTPClient
 import Primitives
 import Topology
 

@@ -5,7 +5,7 @@ import Topology
 /// What a probe should see on a pair of links, and whether it did.
 public struct LinkExpectation: Equatable, Sendable {
     public var forward: LinkSettings
-    public var backward: LinkSettings
+    var backward: LinkSettings
     /// What the link there was before; nil when loss and bandwidth are not to be measured.
     public var former: LinkSettings?
 
@@ -158,7 +158,7 @@ public struct LinkExpectation: Equatable, Sendable {
     private static let idleBytesPerSecond: UInt64 = 2_000
 
     /// Whether probes may still be under way when patience ends.
-    public var mayOutlast: Bool {
+    var mayOutlast: Bool {
         let limits = [self.forward.bandwidth, self.backward.bandwidth].compactMap { $0 }
         return self.longestTrip > Self.patienceMax
             || limits.contains { $0 < Self.idleBytesPerSecond }

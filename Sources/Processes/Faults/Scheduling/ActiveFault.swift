@@ -1,7 +1,6 @@
 public import CommandKit
 public import ControlAPI
 public import FaultModel
-import Primitives
 
 /// One interval in which a fault is in the plan.
 ///

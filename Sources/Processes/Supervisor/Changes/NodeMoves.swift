@@ -3,7 +3,6 @@ import CommandKit
 import ControlAPI
 import Dashboard
 import EventLoop
-import HTTP
 import Placement
 import Primitives
 import Topology

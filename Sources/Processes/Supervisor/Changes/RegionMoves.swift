@@ -1,10 +1,7 @@
-import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import ControlAPI
 import Dashboard
 import Faults
-import HTTPClient
 import JSON
 import Telemetry
 import Topology

@@ -5,7 +5,6 @@ import CommandKit
 import EventLoop
 import FaultModel
 import Faults
-import JSON
 import Primitives
 import Telemetry
 import Topology

@@ -3,9 +3,6 @@ import ClusterProcesses
 import CommandKit
 import EventLoop
 import Glibc
-import Primitives
-import Topology
-import Tracing
 
 /// Starts `atoll up` again in a session of its own and waits until it serves.
 enum Detachment {

@@ -1,10 +1,8 @@
-import ClusterFiles
 import ClusterProcesses
 import CommandKit
 import ControlAPI
 import EventLoop
 import Glibc
-import HTTPClient
 import Telemetry
 import Topology
 

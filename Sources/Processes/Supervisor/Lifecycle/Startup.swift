@@ -1,14 +1,9 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
-import ControlAPI
-import Dashboard
 import EventLoop
 import Faults
 import Glibc
-import HTTP
-import HTTPClient
-import Primitives
 import Telemetry
 import Topology
 

@@ -1,11 +1,8 @@
-import AWSServiceHosts
 import ClusterProcesses
 import CommandKit
 import ControlAPI
 import ControlServer
 import EventLoop
-import HTTP
-import Telemetry
 
 extension Supervisor {
     func addClusterRoutes(to router: inout Router) {

@@ -1,9 +1,5 @@
-import AWSServiceHosts
-import ClusterProcesses
 import ControlAPI
 import ControlServer
-import Dashboard
-import Telemetry
 import Timeline
 
 extension Supervisor {

@@ -1,10 +1,6 @@
-import ClusterProcesses
 import ControlAPI
 import ControlServer
 import Faults
-import HTTP
-import JSON
-import Telemetry
 
 extension Supervisor {
     func addFaultRoutes(to router: inout Router) {

@@ -1,8 +1,6 @@
 import ClusterProcesses
 import ControlAPI
 import ControlServer
-import HTTP
-import Telemetry
 
 extension Supervisor {
     func addStatusRoutes(to router: inout Router) {

@@ -1,4 +1,3 @@
-import CommandKit
 public import ControlAPI
 
 /// What `atoll status` calls a whole cluster.

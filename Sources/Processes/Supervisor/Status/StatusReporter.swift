@@ -6,7 +6,6 @@ import ControlAPI
 import EventLoop
 import FaultModel
 import Faults
-import HTTPClient
 import Primitives
 import Telemetry
 import Topology

@@ -1,5 +1,4 @@
 public import ClusterFiles
-import ClusterReports
 import CommandKit
 public import ControlAPI
 import Primitives

@@ -10,7 +10,6 @@ import Glibc
 import HTTPClient
 import Primitives
 import Telemetry
-import Topology
 
 /// The supervisor's part of `atoll cluster upgrade`: says which steps there are, and takes one.
 ///

@@ -1,5 +1,3 @@
-import CommandKit
-import EventLoop
 import HTTP
 import HTTPClient
 import JSON

@@ -10,7 +10,7 @@ import JSON
 public struct StaleSample: Sendable {
     public typealias Entry = SupervisorAPI.DaxUse.StaleItem
 
-    public let sampled: Int
+    let sampled: Int
     /// Those of which it could be told.
     public private(set) var compared = 0
     /// The most recently used first.
@@ -53,7 +53,7 @@ public struct StaleSample: Sendable {
     }
 
     /// There are entries, and nothing is known of any.
-    public var isBlind: Bool { self.compared == 0 && self.sampled > 0 }
+    var isBlind: Bool { self.compared == 0 && self.sampled > 0 }
 
     /// For how long the last stale entry is served; nil for none, and for no end.
     public var longestLeft: UInt64? {

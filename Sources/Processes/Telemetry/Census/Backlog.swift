@@ -63,7 +63,7 @@ public struct StrandedChanges: Equatable, Sendable {
     public var region: String
     /// Whether any node of the region answers.
     public var isPresent: Bool
-    public var hasGlobalTables: Bool
+    var hasGlobalTables: Bool
     /// Of global tables.
     public var backlog: Backlog
     /// Sorted by name; as far as the region was heard of.

@@ -8,7 +8,7 @@ import HTTPClient
 public enum ListeningPace {
     /// Milliseconds.
     public static let interval: UInt64 = 1_000
-    public static let pauseMax: UInt64 = 5_000
+    static let pauseMax: UInt64 = 5_000
     /// Of many tables the answers are long: listening takes a twentieth of the time.
     private static let share: UInt64 = 20
 

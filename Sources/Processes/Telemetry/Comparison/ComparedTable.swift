@@ -1,6 +1,5 @@
 import ClusterReports
 import ControlAPI
-import JSON
 
 /// The state of one table's comparison.
 struct ComparedTable {

@@ -28,7 +28,7 @@ public struct LinkedTable: Equatable, Sendable {
     /// Other regions that have a table of this name.
     public var separate: [String] = []
     /// It was a replica of a strong table, and was denied for too long.
-    public var isLostReplica = false
+    var isLostReplica = false
 
     /// The regions that can be compared.
     public var present: [String] { self.members.filter { $0.standing == .present }.map(\.region) }

@@ -91,7 +91,7 @@ public struct ClockLog: Equatable, Sendable {
     ///
     /// Ahead: the region's own, if it was off then; else one that had shown such a time before. Nil
     /// when clocks of several regions had, or none that is known.
-    public func culprit(stamp: UInt64, of region: String, lead: Int) -> Culprit? {
+    func culprit(stamp: UInt64, of region: String, lead: Int) -> Culprit? {
         let issued = UInt64(clamping: Int(clamping: stamp) - lead)
         guard lead > 0 else { return self.laggard(stamp, of: region, committedAt: issued) }
         let suspects = self.spans.compactMap { span -> (span: Span, error: Int)? in

@@ -1,4 +1,3 @@
-import ClusterReports
 public import ControlAPI
 
 /// How the copies of a cluster's data stand, put together from what its nodes say.
@@ -34,7 +33,7 @@ public struct CopyReport: Sendable {
     }
 
     /// The nodes of a region that answered, as `us-east-1-a:2` with their incarnations.
-    public func lives(in regions: Set<String>) -> [String] {
+    func lives(in regions: Set<String>) -> [String] {
         self.members.filter { regions.contains($0.region) }.compactMap { member in
             self.answers[member.node].map { "\(member.node):\($0.incarnation)" }
         }

@@ -1,5 +1,4 @@
 public import ClusterProcesses
-import ClusterReports
 public import CommandKit
 import ControlAPI
 import EventLoop

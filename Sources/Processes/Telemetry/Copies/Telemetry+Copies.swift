@@ -1,12 +1,7 @@
 import ClusterProcesses
-import ClusterReports
 import CommandKit
 import ControlAPI
 import EventLoop
-import HTTPClient
-import JSON
-import Primitives
-import Topology
 
 /// Follows the rebuilding of nodes whose disks were erased.
 extension Telemetry {

@@ -1,6 +1,5 @@
 import ClusterProcesses
-import ClusterReports
-public import CommandKit
+import CommandKit
 public import ControlAPI
 import EventLoop
 public import JSON
@@ -8,7 +7,7 @@ import Pricing
 import Primitives
 
 /// Keeps of each round of usage what a bill is made of, and tells it: `GET /v1/traffic`.
-@MainLoop public final class TrafficWatch {
+@MainLoop final class TrafficWatch {
     private let usage: UsageDesk
     private let caches: CacheWatch
     private let loop: EventLoop

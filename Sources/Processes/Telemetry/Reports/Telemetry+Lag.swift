@@ -1,9 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
-import CommandKit
 public import ControlAPI
 import EventLoop
-import HTTPClient
 import Primitives
 import Topology
 

@@ -1,5 +1,4 @@
 import ClusterReports
-import CommandKit
 public import ControlAPI
 
 /// The streams of all regions, put together from what the leaders of their partitions say.

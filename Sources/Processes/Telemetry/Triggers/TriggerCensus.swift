@@ -1,6 +1,5 @@
 import ClusterFiles
 import ClusterProcesses
-import CommandKit
 public import ControlAPI
 
 /// What all nodes together know of triggers.

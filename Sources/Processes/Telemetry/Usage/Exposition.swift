@@ -1,11 +1,11 @@
 import ClusterReports
-public import JSON
+import JSON
 
 /// Metrics in the text format of Prometheus.
-public struct Exposition {
-    public enum Kind: String { case counter, gauge, histogram }
+struct Exposition {
+    enum Kind: String { case counter, gauge, histogram }
 
-    public typealias Labels = [(name: String, value: String)]
+    typealias Labels = [(name: String, value: String)]
 
     /// Upper bounds of a histogram's buckets, in microseconds.
     private static let bounds: [UInt64] = [
@@ -13,29 +13,29 @@ public struct Exposition {
         1_000_000, 2_500_000, 5_000_000, 10_000_000, 60_000_000,
     ]
 
-    public private(set) var text = ""
+    private(set) var text = ""
     private var name = ""
 
     /// The samples that follow are of this metric.
-    public mutating func begin(_ name: String, _ kind: Kind, _ help: String) {
+    mutating func begin(_ name: String, _ kind: Kind, _ help: String) {
         self.name = "atoll_" + name
         self.text += "# HELP \(self.name) \(help)\n# TYPE \(self.name) \(kind.rawValue)\n"
     }
 
     /// What is no number is unknown, and has no sample.
-    public mutating func sample(_ labels: Labels, _ value: JSONValue?, ending: String = "") {
+    mutating func sample(_ labels: Labels, _ value: JSONValue?, ending: String = "") {
         guard let number = value?.numberText else { return }
         let pairs = labels.map { "\($0.name)=\"\(Self.escaped($0.value))\"" }
         let list = pairs.isEmpty ? "" : "{\(pairs.joined(separator: ","))}"
         self.text += "\(self.name)\(ending)\(list) \(number)\n"
     }
 
-    public mutating func sample(_ labels: Labels, count: UInt64, ending: String = "") {
+    mutating func sample(_ labels: Labels, count: UInt64, ending: String = "") {
         self.sample(labels, .integer(count), ending: ending)
     }
 
     /// In seconds; a value within a hundredth of a bound may lie on its wrong side.
-    public mutating func histogram(_ labels: Labels, _ durations: Durations) {
+    mutating func histogram(_ labels: Labels, _ durations: Durations) {
         var rest = durations.histogram.filled[...]
         var below: UInt64 = 0
         for bound in Self.bounds {
