@@ -3,6 +3,7 @@ import ClusterFiles
 import ClusterProcesses
 import CommandKit
 import ControlServer
+import Dashboard
 import EventLoop
 import Faults
 import Glibc

@@ -1,5 +1,4 @@
 public import ControlAPI
-public import JSON
 
 /// A number of which perhaps only a bound is known, or nothing.
 ///
@@ -58,32 +57,10 @@ public enum Measured: Equatable, Sendable {
         }
     }
 
-    /// Three members: the number, what it is not below, and what it is not above; each or null.
-    public func members(_ name: String) -> [JSONValue.Member] {
-        [
-            .init(name, self.exact.map { .integer($0) } ?? .null),
-            .init(name + "Min", self.least.map { .integer($0) } ?? .null),
-            .init(name + "Max", self.most.map { .integer($0) } ?? .null),
-        ]
-    }
-
     /// Reads the three members in which the control API sends a measurement.
     public init(exact: UInt64?, least: UInt64?, most: UInt64?) {
         self =
             exact.map { .exact($0) } ?? most.map(Self.atMost) ?? least.map(Self.atLeast) ?? .unknown
-    }
-
-    /// Reads what ``members(_:)`` wrote.
-    public init(_ name: String, of json: JSONValue) {
-        if let value = json[name]?.uint64 {
-            self = .exact(value)
-        } else if let value = json[name + "Max"]?.uint64 {
-            self = .atMost(value)
-        } else if let value = json[name + "Min"]?.uint64 {
-            self = .atLeast(value)
-        } else {
-            self = .unknown
-        }
     }
 }
 

@@ -1,6 +1,7 @@
 import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import EventLoop
 import Faults
 import Glibc

@@ -1,5 +1,8 @@
+import AWSServiceHosts
 import ControlAPI
 import ControlServer
+import Dashboard
+import Telemetry
 import Timeline
 
 extension Supervisor {
