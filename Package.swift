@@ -349,10 +349,7 @@ let platform = folder(
         ),
         module(
             "FaultModel",
-            [
-                "ClusterFiles", "CommandKit", "ControlAPI", "HTTPClient", "JSON", "Primitives",
-                "Topology",
-            ]
+            ["ClusterFiles", "CommandKit", "ControlAPI", "JSON", "Primitives", "Topology"]
         ),
         module(
             "RocksStore",
@@ -408,9 +405,9 @@ let processes = folder(
         module(
             "ClusterProcesses",
             [
-                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "ControlServer",
-                "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "HTTP", "HTTPClient",
-                "JSON", "Primitives", "TLS", "Topology", "Tracing",
+                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
+                "Dashboard", "EventLoop", "FaultModel", "HTTP", "HTTPClient", "JSON", "Primitives",
+                "TLS", "Topology", "Tracing",
             ]
         ),
         module(
@@ -443,8 +440,7 @@ let processes = folder(
             "Agent",
             [
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "ControlServer",
-                "EventLoop", "HTTP", "HTTPClient", "JSON", "KMSService", "Primitives", "TLS",
-                "Topology",
+                "EventLoop", "HTTPClient", "JSON", "KMSService", "Primitives", "TLS", "Topology",
             ]
         ),
         module(
@@ -575,8 +571,8 @@ let cli = folder(
             "DataCommands",
             [
                 "CSQLite", "CommandKit", "Compression", "ControlAPI", "DataModel", "DynamoAPI",
-                "EventLoop", "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore",
-                "Primitives", "Topology", "YAML",
+                "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore", "Primitives",
+                "Topology", "YAML",
             ]
         ),
         module(
@@ -588,10 +584,7 @@ let cli = folder(
         ),
         module(
             "TableTemplates",
-            [
-                "CommandKit", "DynamoAPI", "EventLoop", "HTTP", "JSON", "Primitives", "Topology",
-                "YAML",
-            ]
+            ["CommandKit", "DynamoAPI", "EventLoop", "JSON", "Primitives", "Topology", "YAML"]
         ),
         module(
             "Experiments",
@@ -624,8 +617,8 @@ let cli = folder(
         module(
             "SQLShell",
             [
-                "CEdit", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient", "JSON",
-                "PartiQL", "Primitives", "Topology",
+                "CEdit", "CommandKit", "ControlAPI", "EventLoop", "HTTPClient", "JSON", "PartiQL",
+                "Primitives", "Topology",
             ]
         ),
         module(
