@@ -18,7 +18,7 @@ from openapi_spec_validator import validate
 from surface.tour import EAST, WEST, add_transaction_and_alarm, request
 
 SCHEMATHESIS = ROOT / ".venv-schemathesis" / "bin" / "schemathesis"
-SEED = os.environ.get("HTTP_API_SEED", "58")
+SEED = os.environ.get("HTTP_API_SEED", "1")
 CHECKS = "status_code_conformance,content_type_conformance,response_schema_conformance"
 # Generated values of these fields also name what exists, so that requests get past validation.
 NAMES = {"table": "orders", "region": EAST, "among": f"{EAST},{WEST}", "id": "c1"}
