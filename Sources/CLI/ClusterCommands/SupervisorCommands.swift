@@ -15,7 +15,7 @@ public struct SupervisorCommands {
             return try SupervisorCommands(command: command, console: console).run()
         } catch {
             guard command.spec.name == "diff", command.alias == nil else { throw error }
-            // A comparison that did not take place found no difference.
+            // A comparison that could not run is inconclusive, not a difference.
             console.error(error.message, hint: error.hint)
             return ExitCode.undecided
         }

@@ -1,7 +1,7 @@
 public import CommandKit
 public import ControlAPI
 
-/// DAX clusters for people, from what `GET /v1/dax` tells of them.
+/// Renders the DAX clusters of `GET /v1/dax` as tables.
 public struct DaxTables {
     public let clusters: [DaxClusterStatus]
     public let style: TextStyle
@@ -11,7 +11,7 @@ public struct DaxTables {
         self.style = style
     }
 
-    /// For `atoll up` and `atoll topology show`; empty without clusters.
+    /// The endpoint table for `atoll up` and `atoll topology show`; empty without clusters.
     public var endpoints: String {
         var table = ReportTable(
             indent: 2,
@@ -27,7 +27,7 @@ public struct DaxTables {
         return self.clusters.isEmpty ? "" : table.rendered(self.style)
     }
 
-    /// For `atoll status`, with a line after it; empty without clusters.
+    /// The node table for `atoll status`, followed by a blank line; empty without clusters.
     public var nodes: String {
         var table = ReportTable(
             headings: ["DAX", "node", "state", "role", "pid", "port", "items", "up"],

@@ -1,7 +1,7 @@
 public import CommandKit
 public import ControlAPI
 
-/// The hosts of an attached cluster for people; nothing for a cluster on one machine.
+/// Renders the hosts of an attached cluster; the text is empty for a cluster on one machine.
 public struct HostView {
     private let hosts: [HostStatus]
     private let cuts: [ClusterStatus.Cut]
@@ -11,7 +11,7 @@ public struct HostView {
         (self.hosts, self.cuts, self.style) = (hosts, cuts, style)
     }
 
-    /// A row a host, and a line for each agent that is not heard and each cut.
+    /// Returns a row per host, and a line for each unreachable agent and each network partition.
     public func text(indent: Int = 0) -> String {
         guard !self.hosts.isEmpty else { return "" }
         var table = ReportTable(
@@ -46,7 +46,7 @@ public struct HostView {
             + "\(agent.trouble ?? "?"); last contact: \(heard ?? "never")\n"
     }
 
-    /// Stands out where the clocks differ for certain.
+    /// Highlights an offset that exceeds its error bound.
     public static func cell(_ offset: ClockOffset?) -> TableCell {
         guard let offset else { return .number("unknown") }
         return offset.isCertain ? .warningNumber(offset.text) : .number(offset.text)

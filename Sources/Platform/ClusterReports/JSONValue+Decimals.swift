@@ -3,7 +3,7 @@ public import JSON
 extension JSONValue {
     public static func units(half: UInt64) -> JSONValue { .decimal(half &* 5, places: 1) }
 
-    /// `12.5` for 12,500 with three places; no zeros trail.
+    /// Scales an integer without trailing zeros: 12,500 with three places is `12.5`.
     public static func decimal(_ value: UInt64, places: Int) -> JSONValue {
         let digits = String(repeating: "0", count: places) + String(value)
         let whole = digits.dropLast(places).drop { $0 == "0" }

@@ -1,12 +1,12 @@
-/// A stretch of a table's storage keys, from one place up to another.
+/// A half-open range of a table's storage keys.
 ///
-/// Places are bytes in hexadecimal, which keeps their order. They mean the same in every region,
-/// however each has cut the table.
+/// Boundaries are bytes in hexadecimal, which preserves their order. They mean the same in every
+/// region, however each region has partitioned the table.
 public struct KeySpan: Hashable, Comparable, Sendable {
     public var from: String
     public var to: String
 
-    /// Its end lies behind all that is hexadecimal.
+    /// The range of all keys; its end sorts after every hexadecimal string.
     public static let whole = KeySpan(from: "0000000000000000", to: nil)
 
     /// A nil `to` is the end of the table.
@@ -17,7 +17,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
 
     public static func < (lhs: Self, rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
 
-    /// The token that a place begins with; the last one for the end.
+    /// Returns the token at the start of a boundary; the end of the table has the maximum token.
     public static func token(of place: String) -> UInt64 {
         UInt64(place.prefix(16), radix: 16) ?? .max
     }
@@ -27,7 +27,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    /// What both have; nil when that is nothing.
+    /// Returns the intersection; nil if it is empty.
     public func shared(with other: KeySpan) -> KeySpan? {
         let span = KeySpan(from: max(self.from, other.from), to: min(self.to, other.to))
         return span.from < span.to ? span : nil
@@ -37,7 +37,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
         self.from <= other.from && other.to <= self.to
     }
 
-    /// What is left of it beside another.
+    /// Returns the parts of this span that are outside another.
     public func without(_ other: KeySpan) -> [KeySpan] {
         [
             KeySpan(from: self.from, to: min(self.to, other.from)),
@@ -45,12 +45,12 @@ public struct KeySpan: Hashable, Comparable, Sendable {
         ].filter { $0.from < $0.to }
     }
 
-    /// This span cut at places inside it, which are in order.
+    /// Splits this span at sorted boundaries inside it.
     public func cut(at places: [String]) -> [KeySpan] {
         zip([self.from] + places, places + [self.to]).map { KeySpan(from: $0, to: $1) }
     }
 
-    /// The same keys in as few spans as can be, in order.
+    /// Merges overlapping and adjacent spans, and sorts the result.
     public static func joined(_ spans: [KeySpan]) -> [KeySpan] {
         var joined: [KeySpan] = []
         for span in spans.sorted() {

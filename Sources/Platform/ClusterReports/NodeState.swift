@@ -1,17 +1,17 @@
 public import ControlAPI
 
-/// All that is known of a node, and what `atoll status` calls it for that.
+/// The facts about a node from which `atoll status` derives its state.
 public struct NodeState: Sendable {
     public var isRunning = true
-    /// Stopped in its tracks.
+    /// Whether the process is frozen with SIGSTOP.
     public var isFrozen = false
     /// Whether the node reports that it is ready, and its disk's state; nil without a response.
     public var health: (ready: Bool, disk: String)?
-    /// How far its start is, as the supervisor saw it.
+    /// The lifecycle phase that the supervisor has observed.
     public var phase: String
-    /// Whether its region's catalog has a leader, or had one just now.
+    /// Whether the region's catalog has a leader, or had one very recently.
     public var hasCatalog = true
-    /// Its disk was erased, and it was not seen to hold everything again.
+    /// False from the erasure of the node's disk until it is seen to be fully rebuilt.
     public var isRefilled = true
     public var filling: RebuildProgress?
 
@@ -24,7 +24,7 @@ public struct NodeState: Sendable {
         guard self.isRunning else { return "dead" }
         guard !self.isFrozen else { return "frozen" }
         guard let health = self.health else { return "silent" }
-        // It answers, and to clients only with errors.
+        // The node responds, but returns only errors to clients.
         if ["full", "fails"].contains(health.disk) { return "disk \(health.disk)" }
         let hasServed = self.phase == "ready"
         guard self.hasCatalog, !hasServed || health.ready else { return "leaderless" }

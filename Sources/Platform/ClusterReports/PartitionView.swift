@@ -1,7 +1,7 @@
 public import CommandKit
 public import ControlAPI
 
-/// `atoll partitions` for people.
+/// Renders the output of `atoll partitions`.
 public struct PartitionView {
     public typealias Listing = SupervisorAPI.Partitions
 
@@ -85,7 +85,7 @@ public struct PartitionView {
         }
     }
 
-    /// Only keys of which more is known than is not: of even traffic the sketch has only errors.
+    /// Lists keys whose lower bound is half their upper bound or more; the rest is sketch noise.
     private static func hottest(_ partitions: [Listing.Partition]) -> [String] {
         var lines: [(least: UInt64, text: String)] = []
         for partition in partitions {
@@ -107,7 +107,7 @@ public struct PartitionView {
         return lines.sorted { $0.least > $1.least }.prefix(Self.keysMax).map(\.text)
     }
 
-    /// `split of 0.00% to 25.00% at 12.50%, for its size`.
+    /// Describes a split or merge: `split of 0.00% to 25.00% at 12.50%, due to size`.
     public static func story(_ succession: NodeAPI.Succession) -> String {
         let cause =
             switch succession.cause {
@@ -130,7 +130,7 @@ public struct PartitionView {
             + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "switching over")
     }
 
-    /// Those that wait for nothing are only counted: there may be hundreds.
+    /// Lists the retired partitions that are waiting, and counts the rest, which may be hundreds.
     private static func retired(_ partitions: [Listing.Retired]) -> [String] {
         let waiting = partitions.filter { !$0.waitsFor.isEmpty }
         let kept = Figures.count(partitions.count - waiting.count, "partition")
@@ -142,7 +142,7 @@ public struct PartitionView {
                 ? [] : ["retired: \(kept), kept temporarily for delayed requests and transactions"])
     }
 
-    /// A value of `waitsFor`, which is stable JSON, in words for people.
+    /// Translates a value of `waitsFor`, which must stay stable in JSON, for display.
     private static func awaited(_ value: String) -> String {
         switch value {
         case "the end of its shards": "its stream shards to expire"

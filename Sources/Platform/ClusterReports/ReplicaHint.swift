@@ -1,6 +1,6 @@
-/// How a region is given a table that another one has.
+/// Builds the AWS CLI command that adds a table replica to a region.
 public enum ReplicaHint {
-    /// The region that is asked must have the table: others do not know it.
+    /// The command goes to `donor`, because only a region that has the table can add a replica.
     public static func command(to region: String, from donor: String, table: String) -> String {
         "aws dynamodb update-table --region \(donor) --table-name \(table) "
             + "--replica-updates 'Create={RegionName=\(region)}'"

@@ -3,7 +3,7 @@ public import ControlAPI
 import DNSFailover
 import Primitives
 
-/// What `GET /v1/route` answers, for people.
+/// Renders the response of `GET /v1/route`.
 public struct RouteView {
     private static let eventsShown = 12
 
@@ -14,7 +14,7 @@ public struct RouteView {
         (self.routing, self.style) = (routing, style)
     }
 
-    /// `atoll route`.
+    /// The output of `atoll route`.
     public var text: String {
         func time(_ span: UInt64) -> String { Figures.duration(.milliseconds(span)) }
         let events = self.routing.events.suffix(Self.eventsShown).map { event in
@@ -30,7 +30,7 @@ public struct RouteView {
             + (events.isEmpty ? "" : "\n" + events.joined())
     }
 
-    /// How it is reached.
+    /// The lines that explain how to reach the global endpoint.
     public var doors: String {
         "global endpoint \(self.url), \(self.routing.policy) routing\n  dig "
             + "@127.0.0.1 -p \(self.routing.dnsPort) \(RouteName.global.text)\n"

@@ -2,23 +2,23 @@ public import CommandKit
 public import ControlAPI
 public import Dashboard
 
-/// How the three regions of a strong table stand, by what their voters say.
+/// The state of an MRSC table in its three regions, as their voters report it.
 public struct StrongTable: Sendable {
     typealias Log = NodeAPI.StrongTable.Log
 
-    /// Of a region, the worst of its partitions counts.
+    /// The state of a region, which is the worst state among its partitions.
     enum State: String, CaseIterable {
-        /// It is the one that stays of a table that is dissolved, and serves without the others.
+        /// The table was dissolved, and this remaining replica serves without the others.
         case alone
         case level
         case electing
-        /// A partition has no voter that tells: it has no leader in the region, or is being made.
+        /// A partition's voter is not reporting: it has no local leader, or is being created.
         case unknown
         case catchingUp = "catching up"
         case noQuorum = "no quorum"
-        /// The table is dissolved, and not kept here.
+        /// The table was dissolved, and this region does not keep it.
         case leaving
-        /// Its data were given up; the other two go on without a third.
+        /// The region's data was abandoned, and the other two regions continue without it.
         case gone
 
         init(_ log: Log?) {
@@ -37,13 +37,13 @@ public struct StrongTable: Sendable {
     private let voters: [String]
     private let witness: String?
     private var gone: Set<String> = []
-    /// By the region that tells, those that it knows to be leaving.
+    /// The regions that are known to be leaving, by reporting region.
     private var leaving: [String: Set<String>] = [:]
-    /// By region, what the voter of each partition says.
+    /// The report of each partition's voter, by region.
     private var logs: [String: [Int: Log]] = [:]
     private let partitionCount: Int
 
-    /// What a node says of the strong tables of its region.
+    /// One node's report of the MRSC tables in its region.
     public struct Voice {
         public var region: String
         public var catalogVersion: UInt64
@@ -54,7 +54,7 @@ public struct StrongTable: Sendable {
         }
     }
 
-    /// From the regions of `GET /v1/status`.
+    /// Collects the tables from the regions of `GET /v1/status`.
     public static func all(in regions: [ClusterStatus.Region]) -> [StrongTable] {
         let voices = regions.flatMap { region in
             region.nodes.compactMap(\.report).map { node in
@@ -73,7 +73,7 @@ public struct StrongTable: Sendable {
         var tables: [StrongTable] = []
         for voice in voices {
             for told in voice.tables {
-                // A name is free in the region of a witness; a name and three regions are not.
+                // A witness region can reuse the name, so the voters are part of the identity.
                 var place = tables.firstIndex {
                     $0.name == told.name && $0.voters == told.voters
                 }
@@ -104,21 +104,21 @@ public struct StrongTable: Sendable {
 
     private func state(of region: String) -> State {
         guard !self.gone.contains(region) else { return .gone }
-        // One that has not heard of it goes on as before; of one that is silent the others tell.
+        // A region's own view applies; the others' views stand in if it does not respond.
         let told = self.leaving[region] ?? Set(self.leaving.values.joined())
         guard !told.contains(region) else { return .leaving }
         let states = (0..<self.partitionCount).map { State(self.logs[region]?[$0]) }
         return State.allCases.last(where: states.contains) ?? .unknown
     }
 
-    /// Whether a replica is known to refuse writes and strong reads.
+    /// Whether a replica is known to reject writes and strongly consistent reads.
     public var isRefusing: Bool {
         self.voters.contains {
             $0 != self.witness && [.noQuorum, .catchingUp].contains(self.state(of: $0))
         }
     }
 
-    /// The logs of a region, unless one of them does not tell or is shared no more.
+    /// Returns a region's logs; nil if any of them is unreported or has ended.
     private func sharedLogs(of region: String) -> [Int: Log]? {
         let logs = (self.logs[region] ?? [:]).filter { $1.over != true }
         return logs.count == self.partitionCount ? logs : nil
@@ -130,7 +130,7 @@ public struct StrongTable: Sendable {
         }
     }
 
-    /// For a film of these regions.
+    /// Returns the table's state for a timeline sample of these regions.
     public func figures(_ regions: [String]) -> Moment.Strong {
         let voters = self.voters.compactMap { name in
             regions.firstIndex(of: name).map {

@@ -1,29 +1,28 @@
 public import CommandKit
 public import ControlAPI
 
-/// One table of a region, put together from what its nodes say; of each partition its leader's word
-/// counts.
+/// One table of a region, merged from its nodes' reports, with each partition's leader as source.
 ///
-/// What a partition without a leader holds is unknown: copies there may lack its latest writes.
+/// The contents of a leaderless partition are unknown, because followers may lack recent writes.
 public struct TableReport: Sendable {
     public struct Partition: Sendable {
-        /// The region's own number of it.
+        /// The partition's ID within the region.
         public var id: UInt64
-        /// In the table, from 1 on: how people call it.
+        /// The position in the table, from 1, by which users refer to the partition.
         public var place: Int
-        /// What its leader says; nil while there is none that serves.
+        /// The leader's report; nil while no leader serves.
         public var lead: NodeAPI.Status.Partition?
     }
 
     public let name: String
     private let status: String
-    /// What nodes tell of it while it has no permission to replicate.
+    /// Set while the replica lacks its replication permission.
     public let denial: NodeAPI.Status.Denial?
     private var awaited: Set<String> = []
     public private(set) var partitions: [Partition]
 
-    /// The tables of a region, by `GET /v1/status`, as the latest catalog has them: a node that is
-    /// cut off still tells of those that are gone.
+    /// Returns a region's tables according to its newest catalog, because an isolated node still
+    /// reports deleted tables.
     public static func all(in region: ClusterStatus.Region) -> [TableReport] {
         let unled = Set(region.unled)
         let nodes = region.nodes.compactMap(\.report)
@@ -44,7 +43,7 @@ public struct TableReport: Sendable {
     private mutating func take(_ table: NodeAPI.Status.Table, _ unled: Set<UInt64>) {
         self.awaited.formUnion(table.waitsFor)
         for lead in table.partitions where lead.role == "leader" && !unled.contains(lead.id) {
-            // A leader that was cut off may not know yet that there is another one.
+            // An isolated leader may not know yet that it has been replaced.
             guard let place = self.partitions.firstIndex(where: { $0.id == lead.id }),
                 lead.term >= self.partitions[place].lead?.term ?? 0
             else { continue }
@@ -68,12 +67,12 @@ public struct TableReport: Sendable {
         Set(self.partitions.compactMap { $0.lead?.leader }).sorted()
     }
 
-    /// Its key of KMS cannot be used; a replica is denied then, and no fault has done it.
+    /// Whether the table's KMS key is unusable, which denies a replica without any injected fault.
     public var isKeyless: Bool { self.status == Self.keyless }
 
     public static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
-    /// For people: its status, whom one that leaves waits for, or that nobody serves it.
+    /// The status to display, including pending regions and missing leaders.
     public var standing: TableCell {
         if self.denial != nil, self.status == "ACTIVE" { return .bad("REPLICATION_NOT_AUTHORIZED") }
         if self.isKeyless { return .bad(self.status) }
@@ -88,7 +87,7 @@ public struct TableReport: Sendable {
         return self.led == 0 ? .bad("no leaders") : .warning(self.status)
     }
 
-    /// `4`, or `2 of 4`.
+    /// The number of partitions that have a leader: `4`, or `2 of 4`.
     public var ledText: TableCell {
         let count = self.partitions.count
         return self.led == count ? .number("\(count)") : .warningNumber("\(self.led) of \(count)")

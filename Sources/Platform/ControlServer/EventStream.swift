@@ -2,11 +2,11 @@ public import CommandKit
 import EventLoop
 import HTTP
 
-/// Server-sent events to one client (WHATWG HTML §9.2); `data` is one line, as JSON is.
+/// A stream of server-sent events to one client (WHATWG HTML §9.2); `data` must be a single line.
 @MainLoop public final class EventStream {
     private let tcp: TCPConnection
 
-    /// Who does not read for so long is let go; browsers come back and begin anew.
+    /// The unsent bytes at which a slow client is disconnected; browsers then reconnect.
     private static let pendingBytesMax = 32 << 20
 
     init(_ tcp: TCPConnection) {
@@ -14,10 +14,10 @@ import HTTP
         tcp.append { ResponseWriter.appendEndless(.events, to: &$0) }
     }
 
-    /// Whoever listens comes back if he still wants to.
+    /// Aborts the connection; an interested client reconnects.
     public func close() { self.tcp.abort() }
 
-    /// False when nobody listens any more.
+    /// Sends an event; returns false if the client has disconnected or is too slow.
     public func send(_ event: String, _ data: [UInt8]) -> Bool {
         guard self.tcp.isOpen else { return false }
         guard self.tcp.pendingBytes + data.count <= Self.pendingBytesMax else {

@@ -7,14 +7,14 @@ public import JSON
 /// A request to the control API.
 public struct ControlRequest: Sendable {
     public var method: HTTPMethod
-    /// Without the query: `/v1/status`.
+    /// The path without the query, such as `/v1/status`.
     public var path: String
-    /// Decoded names and values, in their order.
+    /// The decoded query parameters, in order.
     public var query: [(name: String, value: String)]
     public var body: [UInt8]
     /// Whether the request came from off loopback, with a valid token.
     public var isRemote: Bool
-    /// Whether somebody still waits for the answer.
+    /// Returns whether the client is still waiting for the response.
     public var isWanted: @MainLoop () -> Bool
 
     public init(
@@ -32,11 +32,11 @@ public struct ControlRequest: Sendable {
     public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
 }
 
-/// An answer of the control API.
+/// A JSON response of the control API.
 public struct ControlAnswer: Equatable, Sendable {
     public var status: Int
     public var body: JSONValue
-    /// Further header lines, each after its CR LF.
+    /// Additional header lines, each preceded by CR LF.
     var fields = ""
 
     public init(_ status: Int, _ body: JSONValue) {
@@ -51,18 +51,18 @@ public struct ControlAnswer: Equatable, Sendable {
     }
 }
 
-/// What the server says to a request.
+/// Any response that a handler can return.
 public enum ServerAnswer {
     case control(ControlAnswer)
-    /// A file with further header lines, each behind its CR LF.
+    /// A file with additional header lines, each preceded by CR LF.
     case file([UInt8], ContentType, fields: String = "")
-    /// What another service than DynamoDB says, for the gateway to pass on.
+    /// The response of a hosted AWS service, which the gateway forwards.
     case service(ServiceReply)
-    /// A stream that goes on for as long as somebody listens.
+    /// An event stream, which lasts until the client disconnects.
     case events((EventStream) -> Void)
 }
 
-/// A small HTTP server for the control API and the dashboard, on loopback unless told otherwise.
+/// A small HTTP server for the control API and the dashboard, on loopback by default.
 ///
 /// It responds to the requests of a connection in order, one at a time.
 @MainLoop public final class HTTPServer {
@@ -76,7 +76,7 @@ public enum ServerAnswer {
     private var connections: [ObjectIdentifier: TCPConnection] = [:]
     private var remoteCount = 0
     private static let connectionsMax = 256
-    /// Lower, so that callers without a token cannot lock out local commands.
+    /// A lower limit, so that remote callers without a token cannot lock out local commands.
     private static let remoteConnectionsMax = 64
 
     public private(set) var port: UInt16 = 0
@@ -102,7 +102,7 @@ public enum ServerAnswer {
         }
     }
 
-    /// Closes the port; answers that are under way are still sent.
+    /// Closes the port; responses that are already queued are still sent.
     public func close() {
         for listener in self.listeners { listener.close() }
         self.listeners = []
@@ -166,7 +166,7 @@ public enum ServerAnswer {
         }
     }
 
-    /// Orders start programs and delete files, which other users of the machine must not have done.
+    /// Rejects changes from other local users, because requests can run programs and delete files.
     private func refusal(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
         -> ControlAnswer?
     {

@@ -1,12 +1,12 @@
 public import HTTP
 
-/// Who may ask the control API: programs of this machine, and the page that was served here.
+/// Restricts the control API to local programs and the dashboard that this server served.
 ///
-/// A page of somebody else may run in a browser on this machine. It cannot read answers, cannot
-/// send ``ControlRequest/isControl``'s header without asking first, and does not know the token.
-/// A name that was made to lead here (DNS rebinding) is not a loopback host name.
+/// A foreign web page may run in a local browser. It cannot read responses, cannot send the
+/// `x-atoll-control` header without a CORS preflight, and does not know the token. Requiring a
+/// loopback host name defeats DNS rebinding.
 public struct PageGuard: Sendable {
-    /// What the page sends with whatever changes something.
+    /// The CSRF token that the dashboard sends with every request that changes state.
     public let token: String
 
     /// Only a program sends this header; a form in a browser cannot.
@@ -17,14 +17,14 @@ public struct PageGuard: Sendable {
 
     public init(token: String) { self.token = token }
 
-    /// A token that nobody can guess.
+    /// Creates a guard with a random token.
     public init() {
         var random = SystemRandomNumberGenerator()
         let words = [random.next(), random.next()].map { String($0 as UInt64, radix: 36) }
         self.init(token: words.joined())
     }
 
-    /// Why a request is not answered; nil when it is.
+    /// Returns the error for a request; nil if it may proceed.
     public func refusal(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlAnswer? {
         let host = String(decoding: bytes[request.host], as: UTF8.self)
         guard request.namesLoopback(bytes) else {
@@ -35,7 +35,7 @@ public struct PageGuard: Sendable {
         guard !isFromBrowser || origin == "http://" + host else {
             return .error(403, "cross-origin requests from \(origin) are not allowed")
         }
-        // Such a request has no origin, and would take up a stream whose answer nobody can read.
+        // Such a request has no origin, and would occupy a stream that its sender cannot read.
         guard
             bytes[request.fetchMode] != Array("no-cors".utf8)[...]
                 || bytes[request.fetchSite] == Array("same-origin".utf8)[...]

@@ -5,7 +5,7 @@ public struct DaxHolds: Sendable {
     public struct Hold: Sendable {
         public var fault: Int
         public var region: String
-        /// Nil for all of the region, also those that are made later.
+        /// Nil means all DAX nodes of the region, including those that are created later.
         public var nodes: Set<String>?
         public var effect: ProcessEffect
 
@@ -37,7 +37,7 @@ public struct DaxHolds: Sendable {
         self.all.filter { $0.covers(node) }
     }
 
-    /// What a node's process should be, nil if it runs; death outweighs a stop.
+    /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
     public func effect(on node: DaxPlan.Node) -> ProcessEffect? {
         let effects = self.holds(on: node).map(\.effect)
         return [.killed, .stopped].first(where: effects.contains)
@@ -46,9 +46,9 @@ public struct DaxHolds: Sendable {
     /// Releases a node from the kill faults that name it, because it is being restarted.
     public mutating func forgetKills(of node: String) { _ = self.forget(node) { $0 == .killed } }
 
-    /// A node that has left is held no more: a later one may have its name.
+    /// Releases a node that has left from all faults, because a later node may reuse its name.
     ///
-    /// - Returns: the faults of which nothing is left by that.
+    /// - Returns: the faults that have no target left.
     public mutating func forget(
         _ node: String,
         where isMeant: (ProcessEffect) -> Bool = { _ in true }

@@ -2,7 +2,7 @@ import Primitives
 public import Topology
 
 extension FaultPlan {
-    /// The nodes and the regions that a fault touches.
+    /// Returns the nodes and regions that a fault affects.
     public func reach(of fault: Int, in topology: Topology) -> (nodes: [Int], regions: [Int]) {
         var regions = self.regions(touchedBy: fault)
         let nodes = self.nodes(touchedBy: fault)

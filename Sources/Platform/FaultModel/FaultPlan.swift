@@ -1,25 +1,25 @@
 public import Primitives
 public import Topology
 
-/// What one fault does to a node's process.
+/// The effect of a fault on a node's process.
 public enum ProcessEffect: Hashable, Sendable {
     case killed
-    /// Stopped in its tracks: it keeps its connections and answers nothing.
+    /// The process is frozen: it keeps its connections but does not respond.
     case stopped
 }
 
-/// How one fault makes a region's endpoint misbehave, or the sum of all.
+/// The effect of one fault, or of all faults combined, on a region's endpoint.
 public struct EndpointEffect: Hashable, Sendable {
     public var refuses: Bool
     public var isSilent: Bool
     /// What happens to writes while ``isSilent``.
     public var inFlight: InFlightPolicy
-    /// A status or an error's name.
+    /// An HTTP status or an error's name.
     public var error: String?
     /// Errors that only some requests get, the latest first.
     public var partial: [PartialErrors] = []
     public var latency: Nanoseconds
-    /// Its name has no address; its ports are as ever.
+    /// Whether the region's DNS record is empty; its ports keep working.
     public var hasEmptyRecord = false
 
     public init(
@@ -39,14 +39,14 @@ public struct EndpointEffect: Hashable, Sendable {
     public static let none = EndpointEffect()
 }
 
-/// As a link of nodes, of regions by rank.
+/// A directed pair of regions, by rank.
 public typealias RegionPair = DirectedLink
 
-/// The state that processes, links, clocks, replicators and endpoints should be in: what the
-/// topology says plus every fault in force.
+/// The desired state of processes, links, clocks, replication and endpoints: the topology plus
+/// every active fault.
 ///
-/// Everything is computed anew from the list of faults, so that healing one of several that overlap
-/// is the same as never having injected it, whatever the order.
+/// Each value is recomputed from the list of faults. Healing one of several overlapping faults, in
+/// any order, is therefore the same as never having injected it.
 public struct FaultPlan: Sendable {
     public var links: LinkPlan
     public var dax = DaxHolds()
@@ -62,7 +62,7 @@ public struct FaultPlan: Sendable {
         self.baseClocks = clocks
     }
 
-    /// Without any fault.
+    /// Creates a plan without faults.
     public init(_ topology: Topology) {
         let base = topology.nodes.map { source in
             topology.nodes.map { topology.linkSettings(from: source.id, to: $0.id) }
@@ -70,8 +70,8 @@ public struct FaultPlan: Sendable {
         self.init(links: LinkPlan(base: base), clocks: topology.nodes.map(\.clock))
     }
 
-    /// The same faults of processes and endpoints over a later topology; what they do to links,
-    /// clocks and replication has to be entered again.
+    /// Carries the process and endpoint faults over to a new topology; the caller must enter the
+    /// effects on links, clocks and replication again.
     public func rebased(on topology: Topology) -> FaultPlan {
         var plan = FaultPlan(topology)
         plan.dax = self.dax
@@ -92,12 +92,12 @@ public struct FaultPlan: Sendable {
         self.clocks.append((fault, clocks))
     }
 
-    /// Without `tables`, of all.
+    /// Pauses replication of these tables, or of all tables if the list is empty.
     public mutating func add(fault: Int, pausing pairs: Set<RegionPair>, of tables: [String] = []) {
         self.replication.append((fault, pairs, tables))
     }
 
-    /// Likewise; it goes with pauses of the same fault.
+    /// Denies replication of these tables, or of all; the same fault must also add pauses.
     public mutating func add(fault: Int, denying region: Int, of tables: [String]) {
         self.denials.append((fault, region, tables))
     }
@@ -134,19 +134,19 @@ public struct FaultPlan: Sendable {
         self.processes.removeAll(where: \.nodes.isEmpty)
     }
 
-    /// The faults that keep a node's process dead, or stopped.
+    /// Returns the faults that keep a node's process dead or frozen.
     public func faults(keeping node: Int, _ effect: ProcessEffect) -> [Int] {
         self.processes.filter { $0.effect == effect && $0.nodes.contains(node) }.map(\.fault)
     }
 
-    /// What a node's process should be, nil if it runs; death outweighs a stop.
+    /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
     public func process(of node: Int) -> ProcessEffect? {
         [.killed, .stopped].first { !self.faults(keeping: node, $0).isEmpty }
     }
 
     public func baseClock(of node: Int) -> ClockSettings { self.baseClocks[node] }
 
-    /// Offsets and drifts of all faults add to the topology's.
+    /// Adds the offsets and drifts of all faults to the topology's clock settings.
     public func clock(of node: Int) -> ClockSettings {
         var sum = self.baseClocks[node]
         for clock in self.clocks {
@@ -157,7 +157,7 @@ public struct FaultPlan: Sendable {
         return sum
     }
 
-    /// The regions to which a region's replicators send nothing, by rank.
+    /// Returns the ranks of the regions to which all of a region's replication is paused.
     public func pausedTargets(of region: Int) -> [Int] {
         var targets: Set<Int> = []
         for pause in self.replication where pause.tables.isEmpty {
@@ -166,7 +166,7 @@ public struct FaultPlan: Sendable {
         return targets.sorted()
     }
 
-    /// The single tables of which they send nothing, each with the region that lacks it.
+    /// Returns the individual tables that are paused from a region, each with its destination.
     public func pausedTables(of region: Int) -> [(table: String, target: Int)] {
         var tables: [Int: Set<String>] = [:]
         for pause in self.replication {
@@ -204,7 +204,7 @@ public struct FaultPlan: Sendable {
         return sum
     }
 
-    /// The faults that make a region's endpoint misbehave.
+    /// Returns the faults that affect a region's endpoint.
     public func faults(ofEndpoint region: Int) -> [Int] {
         self.endpoints.filter { $0.region == region }.map(\.fault)
     }

@@ -1,13 +1,13 @@
 public import Primitives
 
 extension LinkSettings {
-    /// The whole effect of a cut.
+    /// The effect of a partition on a link.
     public static let cut = LinkSettings(isCut: true)
 
-    /// This link with a fault on top: delays add, chances of loss combine as independent events,
-    /// the narrower bandwidth holds, and one cut is enough.
+    /// Applies a fault to this link: delays add, losses combine as independent events, the lower
+    /// bandwidth applies, and any cut cuts the link.
     ///
-    /// The result does not depend on the order of faults, but for the rounding of a millionth.
+    /// The result does not depend on the order of faults, except for rounding by one ppm.
     public func worsened(by effect: LinkSettings) -> LinkSettings {
         var settings = self
         settings.latency += effect.latency
@@ -29,7 +29,7 @@ extension LinkSettings {
     }
 }
 
-/// A directed link by the positions of its nodes in the topology.
+/// A directed link, identified by the indexes of its nodes in the topology.
 public struct DirectedLink: Hashable, Comparable, Sendable {
     public var source: Int
     public var target: Int
@@ -44,15 +44,15 @@ public struct DirectedLink: Hashable, Comparable, Sendable {
     }
 }
 
-/// The state that every link should have: what the topology says plus every fault in force.
+/// The desired state of every link: the topology plus every active fault.
 ///
-/// Links are always computed anew from the whole list, never undone step by step, so that
-/// overlapping faults on one link cannot leave anything behind when one of them heals.
+/// Settings are always recomputed from the whole list and never undone incrementally, so healing
+/// one of several overlapping faults leaves nothing behind.
 public struct LinkPlan: Sendable {
     public let base: [[LinkSettings]]
     private var effects: [(fault: Int, links: [DirectedLink: LinkSettings])] = []
 
-    /// `base[source][target]` for every pair of nodes.
+    /// Creates a plan from `base[source][target]`, the settings of every pair of nodes.
     public init(base: [[LinkSettings]]) { self.base = base }
 
     public var nodeCount: Int { self.base.count }
@@ -85,7 +85,7 @@ public struct LinkPlan: Sendable {
         }
     }
 
-    /// Whether either of two nodes does not hear the other.
+    /// Whether the link between two nodes is cut in either direction.
     public func isCut(between one: Int, _ other: Int) -> Bool {
         self.settings(of: DirectedLink(from: one, to: other)).isCut
             || self.settings(of: DirectedLink(from: other, to: one)).isCut

@@ -4,22 +4,22 @@ import JSON
 public import Primitives
 import Topology
 
-/// How a region, or only its endpoint, fails those who ask it; one word each for all faults.
+/// How a region, or only its endpoint, fails; all outage faults share these names.
 public enum OutageShape: String, CaseIterable, Sendable {
-    /// Its processes are killed.
+    /// The region's processes are killed.
     case dead
-    /// Its network is cut from everybody outside.
+    /// The region is partitioned from clients and other regions.
     case cut
     /// Connections are refused.
     case refuse
-    /// Connections are accepted, and nothing is ever answered.
+    /// Connections are accepted, but no request gets a response.
     case silent
-    /// Every request is answered with an error.
+    /// Every request gets an error.
     case errors
-    /// Every request is answered late.
+    /// Every response is delayed.
     case slow
 
-    /// What an endpoint can do while the nodes behind it are well.
+    /// The shapes that an endpoint can have while its nodes stay healthy.
     public static let ofEndpoints: [OutageShape] = [.refuse, .silent, .errors, .slow]
 
     /// Whether clients at the region's endpoint get no response.
@@ -34,12 +34,12 @@ public enum InFlightPolicy: String, CaseIterable, Sendable {
     case deliver
 }
 
-/// A shape with what it needs: an error's name, or a delay.
+/// An outage shape with its parameters.
 public struct Outage: Equatable, Sendable {
     public var shape: OutageShape
-    /// Only of ``OutageShape/errors``: a status or an error's name.
+    /// The HTTP status or error name for ``OutageShape/errors``.
     public var error: String?
-    /// Only of ``OutageShape/slow``.
+    /// The delay for ``OutageShape/slow``.
     public var latency: Nanoseconds = 0
     /// Applies only to ``OutageShape/silent`` and ``OutageShape/cut``.
     public var inFlight = InFlightPolicy.drop
@@ -109,7 +109,7 @@ public struct Outage: Equatable, Sendable {
         self.inFlight = inFlight
     }
 
-    /// What clients of the region's endpoint meet.
+    /// The effect on the region's endpoint.
     public var endpoint: EndpointEffect {
         switch self.shape {
         case .dead, .refuse: EndpointEffect(refuses: true)
@@ -119,7 +119,7 @@ public struct Outage: Equatable, Sendable {
         }
     }
 
-    /// `errors AccessDeniedException`, `slow +1s`.
+    /// The description in a fault's title: `errors AccessDeniedException`, `slow +1s`.
     public var text: String {
         switch self.shape {
         case .dead, .cut, .refuse, .silent:
@@ -131,7 +131,7 @@ public struct Outage: Equatable, Sendable {
 }
 
 extension EndpointEffect {
-    /// What keeps clients from being served, or some of them; nil while they are, if late.
+    /// Describes how some or all requests fail; nil if they succeed, even if slowly.
     public var outage: String? {
         if self.refuses { return "refuses connections" }
         if self.isSilent { return "never answers" }

@@ -2,11 +2,11 @@ import CommandKit
 public import ControlAPI
 import Topology
 
-/// Errors that only some requests to an endpoint get: of operations, of a table, or by chance.
+/// Errors for only some requests to an endpoint, selected by operation, by table or at random.
 public struct PartialErrors: Hashable, Sendable {
-    /// A status or an error's name.
+    /// An HTTP status or an error's name.
     public var error: String
-    /// None means all.
+    /// Empty means all operations.
     public var operations: [String]
     public var table: String?
     public var perMillion: UInt32
@@ -34,12 +34,12 @@ public struct PartialErrors: Hashable, Sendable {
         self.perMillion = UInt32(share)
     }
 
-    /// A share of 100%, and nothing else that narrows it.
+    /// Whether every request matches: the share is 100% and there is no other filter.
     var strikesAll: Bool {
         self.perMillion == Self.whole && self.operations.isEmpty && self.table == nil
     }
 
-    /// `30% of PutItem, UpdateItem on orders`.
+    /// The selection in words: `30% of PutItem, UpdateItem on orders`.
     public var text: String {
         let share = Quantity.text(partsPerMillion: self.perMillion)
         return (self.perMillion < Self.whole ? "\(share) of " : "")

@@ -121,9 +121,9 @@ import Topology
         }
     }
 
-    /// The nodes that are not ready and may become so.
+    /// Returns the nodes that are not ready but may become so.
     ///
-    /// Not those of a region that can never serve again, which shows soon after the start.
+    /// A second after the start, it excludes regions that have permanently lost their quorum.
     public func stillStarting(_ nodes: [NodeProcess]) async -> [NodeProcess] {
         let starting = nodes.filter { $0.condition != .ready && !$0.isDamaged }
         let isLate = starting.contains { self.cluster.loop.now - $0.startedAt > 1_000_000_000 }
@@ -132,7 +132,7 @@ import Topology
         return starting.filter { !dead.contains($0.region) }
     }
 
-    /// Whether a majority of a node's region is meant to run with its disks, and to talk with it.
+    /// Whether a majority of a node's region is running, has its data, and can reach the node.
     func mayBeReady(_ node: NodeProcess) -> Bool {
         let members = self.processes.members.filter {
             $0.region == node.region && self.cluster.standing(of: $0) != .joining

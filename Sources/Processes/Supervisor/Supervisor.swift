@@ -90,7 +90,7 @@ import Timeline
         }
         processes.saveState()
         processes.keepDeclaredDax()
-        // The KMS host must exist before agents can hand over their keys.
+        // The KMS host must exist before agents can deliver their keys.
         let services = self.services
         try await startup.waitUntilReady()
         try await services.dax.resume()

@@ -8,7 +8,7 @@ import Primitives
 import Topology
 import Tracing
 
-/// `atoll up`: in the foreground, or in a process of its own that outlives this one.
+/// Runs `atoll up`, in the foreground or as a detached process.
 public struct UpCommand {
     /// Converts the words after `atoll fault` to a request.
     public typealias FaultParser = @Sendable ([String]) throws(ClusterError) -> FaultRequest
@@ -43,7 +43,7 @@ public struct UpCommand {
         } catch {
             throw ClusterError(error)
         }
-        // Before --fresh deletes anything.
+        // These checks must run before --fresh deletes anything.
         let recording = Recording(for: self.command)
         try recording?.checkIsFree()
         let remote = try RemoteAPI(self.command, topology, in: directory)
@@ -108,7 +108,7 @@ public struct UpCommand {
         }
     }
 
-    /// Refuses what would fail later, and for no reason that anybody could see.
+    /// Rejects setups that would otherwise fail later with an obscure error.
     private func checkCanRun(_ topology: Topology) throws(ClusterError) {
         try AttachedLimits.check(self.command, topology)
         guard Files.size(topology.path) > 0 else {
@@ -118,7 +118,7 @@ public struct UpCommand {
                 hint: "Save the topology to a file and pass its path."
             )
         }
-        // A node's tables, and streams and questions for each other node.
+        // A node needs descriptors for its tables, and for its connections to each peer.
         let needed = UInt64(256 + 8 * topology.nodes.count)
         let limit = raiseFileDescriptorLimit()
         guard limit >= needed else {
@@ -137,7 +137,7 @@ public struct UpCommand {
         beside: () -> String
     ) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
-        // After a snapshot was loaded it is this very process.
+        // After a snapshot load, the recorded process is this one.
         if state.isRunning, state.pid != getpid() { throw state.runsAlready(beside: beside()) }
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
@@ -150,7 +150,7 @@ public struct UpCommand {
         }
     }
 
-    /// Nobody else can tell that something is missing: the nodes' disks are whole in themselves.
+    /// Warns of writes lost in a machine crash, which nodes cannot detect from their disks.
     private func warnOfLosses(
         in directory: ClusterDirectory,
         _ topology: Topology,
@@ -232,7 +232,7 @@ public struct UpCommand {
         return offset
     }
 
-    /// Where others are let in.
+    /// Parses `--listen`, the address on which clients can connect.
     private func address() throws(ClusterError) -> ListenAddress {
         guard let text = self.command.value("--listen") else { return .loopback }
         guard let address = ListenAddress(text) else {

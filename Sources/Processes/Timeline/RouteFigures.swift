@@ -2,10 +2,10 @@ import ControlAPI
 import DNSFailover
 import Dashboard
 
-/// What `GET /v1/route` answers, for a film.
+/// Converts the response of `GET /v1/route` for a timeline sample.
 struct RouteFigures: Sendable {
     let policy: RoutingSettings.Policy
-    /// Nil when the gateway gave no answer.
+    /// Nil if the gateway did not respond.
     let status: GatewayAPI.Routing?
 
     func figures(_ regions: [String]) -> Moment.Route {

@@ -66,7 +66,7 @@ import Topology
         }
     }
 
-    /// Lets the film show the nodes and regions that there are now.
+    /// Updates the timeline to the current nodes and regions.
     public func recastFilm() {
         let (camera, cast) = (self.camera, Cast(self.cluster.topology))
         guard cast != camera.cast else { return }
@@ -134,9 +134,9 @@ import Topology
         self.camera.put(band)
     }
 
-    // MARK: The page
+    // MARK: Dashboard
 
-    /// Answers that are no JSON: the page, its files, films and their streams.
+    /// Serves the dashboard's page, assets, recordings and live stream; nil for other requests.
     public func page(_ request: ControlRequest, token: String) -> ServerAnswer? {
         guard request.method == .get || request.method == .head else { return nil }
         let seconds = request.value("last").flatMap { UInt64($0) } ?? Self.shownSeconds
@@ -151,7 +151,7 @@ import Topology
             return .events { self.camera.show(to: $0, interval: interval, film: film()) }
         case "/v1/moment":
             let name = "\(self.cluster.options.cluster)-\(TimeText.fileName(TimeText.now)).html"
-            // Whoever looks at the past means that moment.
+            // The saved page opens at the time that the user was viewing.
             let opening = request.value("at").flatMap { UInt64($0) }
             let moment = opening.map { Array("{\"opensAt\":\($0),".utf8) + film().dropFirst() }
             return .file(
@@ -166,10 +166,10 @@ import Topology
         }
     }
 
-    /// Ten minutes: what a page plays again.
+    /// The default length of the recording that the dashboard loads.
     private static let shownSeconds: UInt64 = 600
 
-    // MARK: The sample
+    // MARK: Sample item
 
     public func writeSample(_ request: SupervisorAPI.SampleWrite) async throws(APIError)
         -> SupervisorAPI.SampleWritten

@@ -6,17 +6,16 @@ import Glibc
 import JSON
 import Topology
 
-/// `atoll node add`, `node remove`, `node replace`, `cluster plan`, `apply` and `wait`.
+/// Runs `atoll node add`, `remove` and `replace`, and `atoll cluster plan`, `apply` and `wait`.
 ///
-/// The supervisor carries a change out; these only ask for it and look on, so ending them ends
-/// nothing.
+/// The supervisor executes the change, so interrupting one of these commands does not cancel it.
 struct ChangeCommand {
     let command: ParsedCommand
     let console: Console
     let client: ControlClient
 
     private static let intervalMilliseconds: UInt64 = 100
-    /// Between two lines of progress, where they cannot be written over.
+    /// The minimum time between progress lines when the output is not a terminal.
     private static let lineInterval: UInt64 = 5_000_000_000
 
     private var isForPeople: Bool { !self.command.has("--json") }
@@ -70,7 +69,7 @@ struct ChangeCommand {
         self.console.print(json, for: self.command, or: text)
     }
 
-    /// What follows from a plan that was not begun.
+    /// Suggests the next step for a plan that was not started.
     private func advice(_ plan: ChangePlan) -> String {
         let underWay = plan.change?.notice(self.console.style) ?? ""
         guard !plan.differences.isEmpty else {
@@ -129,7 +128,7 @@ struct ChangeCommand {
         }
     }
 
-    // MARK: Looking on
+    // MARK: Progress
 
     private func follow(_ change: ChangeStatus, of plan: JSONValue) throws(ClusterError) -> Int32 {
         let end = try MainLoop.run { loop throws(ClusterError) in

@@ -3,7 +3,7 @@ import CommandKit
 import ControlAPI
 import JSON
 
-/// `atoll cluster upgrade`: has the supervisor take one step after the other, and tells of each.
+/// Runs `atoll cluster upgrade`: it requests one step at a time, and prints each result.
 struct UpgradeCommand {
     /// What `--json` prints.
     private struct Report: Encodable {
@@ -20,7 +20,7 @@ struct UpgradeCommand {
     private let client: ControlClient
     private var report = Report()
 
-    /// A step ends by itself when it makes no progress.
+    /// A long timeout, because the supervisor itself fails a step that makes no progress.
     private static let patienceMilliseconds = 3_600_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
@@ -75,9 +75,9 @@ struct UpgradeCommand {
         }
     }
 
-    /// The supervisor's answer; what it says of who runs what goes into the report.
+    /// Sends a request, and records in the report which processes run which binary.
     private mutating func ask(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
-        // What was said before a step is not known to hold after it.
+        // The previous list may be stale after this step.
         self.report.programs = .some(nil)
         let timeout = Self.patienceMilliseconds
         switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)

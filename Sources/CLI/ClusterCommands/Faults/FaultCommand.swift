@@ -218,7 +218,7 @@ public enum FaultCommand {
         $ atoll fault deny-replication eu-west-1 --table orders # one table only
         """
 
-    /// What the shapes of an outage need.
+    /// The options that configure the shapes of an outage.
     private static let outage = """
         --error CODE: with --shape errors: an HTTP status or error name (default 503)
         --latency DURATION: with --shape slow: the delay per request (default 1s)

@@ -4,7 +4,7 @@ public import ControlAPI
 /// Formats faults and their measurements as text.
 public struct FaultView {
     let style: TextStyle
-    /// The options that suggested commands need: ``ParsedCommand/choice``.
+    /// The options that select the cluster in suggested commands.
     let choice: String
 
     public init(_ style: TextStyle, choice: String) {
@@ -95,7 +95,7 @@ public struct FaultView {
             )
     }
 
-    /// The first thing that was measured, or why there is nothing.
+    /// Summarizes the first measurement, or explains why there is none.
     private static func effect(_ fault: FaultStatus) -> TableCell {
         if let problem = fault.problem { return .bad("not healed: " + problem) }
         if fault.measuring { return .warning("being measured") }

@@ -4,11 +4,11 @@ import EventLoop
 import Glibc
 import JSON
 
-/// Follows nodes that came back empty until they hold again all that is placed on them.
+/// Shows the progress of wiped nodes until all their replicas are rebuilt.
 struct RefillView {
     let client: ControlClient
     let console: Console
-    /// False for programs, which want the end alone.
+    /// False with `--json`, which prints only the outcome.
     let isShown: Bool
 
     /// The member `refill` that `--json` prints.
@@ -20,11 +20,11 @@ struct RefillView {
 
     private static let intervalMilliseconds: UInt64 = 200
 
-    /// Waits until all copies are whole, or lack what nobody can give.
+    /// Waits until all replicas are in sync, or the rebuild cannot continue.
     ///
-    /// - Parameter fault: the report of what emptied them.
-    /// - Returns: how it ended.
-    /// - Throws: when the supervisor does not answer.
+    /// - Parameter fault: the fault that wiped the nodes.
+    /// - Returns: whether the rebuild completed, and its outcome as JSON.
+    /// - Throws: if the supervisor does not respond.
     func follow(_ fault: FaultStatus) throws(ClusterError) -> (isWhole: Bool, json: JSONValue?) {
         let names = fault.measurements.map(\.what)
         let end = try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop)
@@ -61,7 +61,7 @@ struct RefillView {
         }
     }
 
-    /// On a terminal progress is one line that is written over; elsewhere only the end is told.
+    /// Overwrites one progress line on a terminal; otherwise prints only the final line.
     private func show(_ text: String, isLast: Bool = true) {
         let isTerminal = isatty(STDOUT_FILENO) == 1
         guard self.isShown, isTerminal || isLast else { return }

@@ -1,15 +1,15 @@
 public import CommandKit
 public import ControlAPI
 
-/// `atoll diff` for people.
+/// Renders the output of `atoll diff`.
 public struct ComparisonView {
     public typealias Diff = SupervisorAPI.Diff
 
     private let report: Diff
     private let style: TextStyle
-    /// What was asked about, as words of the command line: ` notes`.
+    /// The command's table and region arguments, for suggested commands: ` notes`.
     private let asked: String
-    /// ``ParsedCommand/choice``.
+    /// The options that select the cluster in suggested commands.
     private let choice: String
 
     public init(_ report: Diff, style: TextStyle, asked: String = "", choice: String = "") {
@@ -32,7 +32,7 @@ public struct ComparisonView {
             + self.notCompared + self.summary + StrandedView.text(self.report.stranded, self.style)
     }
 
-    /// By region; a dash where a partition did not answer.
+    /// Returns the item count of each region; a dash if a partition did not respond.
     private static func counts(_ table: Diff.Table) -> [String] {
         table.regions.map { $0.items?.description ?? "–" }
     }
@@ -69,9 +69,9 @@ public struct ComparisonView {
         }
     }
 
-    // MARK: What could not be compared
+    // MARK: Skipped regions
 
-    /// One line a reason, with the tables that it concerns.
+    /// One line per reason, with the affected tables.
     private var notCompared: String {
         var lines: [(text: String, tables: [String])] = []
         for table in self.tables {
@@ -128,7 +128,7 @@ public struct ComparisonView {
             + self.timing + "\n"
     }
 
-    /// How what is missing arrives: waiting does not help where it has no leader at an end.
+    /// Advice for missing changes; waiting does not help if either end lacks a leader.
     private var arrival: String {
         let ways = self.report.missing
         let ends = ways.flatMap { [$0.source, $0.destination] }
@@ -140,7 +140,7 @@ public struct ComparisonView {
         return "wait for them: atoll diff\(self.asked) --wait 30s\(self.choice)"
     }
 
-    /// Those in which some partition has no leader who answers.
+    /// The regions in which some partition has no responding leader.
     private var silentRegions: [String] {
         let left = self.tables.flatMap { $0.notCompared }.filter {
             ["silent", "leaderless"].contains($0.reason)
@@ -148,7 +148,7 @@ public struct ComparisonView {
         return Set(left.map(\.region)).sorted()
     }
 
-    /// Who may have what the others lack.
+    /// Names the unavailable regions that may have the missing writes.
     private var absent: String {
         let regions = self.silentRegions
         guard !regions.isEmpty else { return "" }
@@ -156,7 +156,7 @@ public struct ComparisonView {
             + "them after recovery: atoll heal --all\(self.choice)"
     }
 
-    /// Equal tables may show different counts.
+    /// Explains why equal tables show different item counts.
     private var timing: String {
         let isMoving = self.tables.contains { table in
             table.result == .equal && Set(Self.counts(table)).count > 1
@@ -166,7 +166,7 @@ public struct ComparisonView {
 
     private static let waysMax = 10
 
-    /// Where the changes are that have not arrived, a line for each partition and destination.
+    /// The unreplicated changes, one row per partition and destination.
     private var underWay: String {
         let ways = self.report.missing
         var grid = ReportTable(
@@ -185,7 +185,7 @@ public struct ComparisonView {
         return grid.rendered(self.style) + (more > 0 ? "  and \(more) more\n" : "")
     }
 
-    // MARK: What differs
+    // MARK: Differences
 
     private static let differencesMax = 10
 

@@ -2,7 +2,7 @@ import CommandKit
 public import ControlAPI
 import JSON
 
-/// `atoll conflicts` for people: a story a line, or all of one.
+/// Renders the output of `atoll conflicts`: a list, or the details of one conflict.
 public struct ConflictView {
     public typealias Conflict = SupervisorAPI.Conflict
 
@@ -44,7 +44,7 @@ public struct ConflictView {
         return text + self.reservations(report)
     }
 
-    /// What the list may lack.
+    /// Explains why the list may be incomplete.
     private func reservations(_ report: SupervisorAPI.Conflicts) -> String {
         var text = ""
         if report.forgotten {
@@ -95,7 +95,7 @@ public struct ConflictView {
 
     // MARK: Parts
 
-    /// The region and what it wrote differently: `us-east-1 a=1 b=0`.
+    /// Returns the region and its differing attributes: `us-east-1 a=1 b=0`.
     private static func side(
         _ side: NodeAPI.Conflict.Write,
         _ part: (Conflict.Difference) -> JSONValue,
@@ -134,7 +134,7 @@ public struct ConflictView {
 
     private static let nodesMax = 3
 
-    /// `clock of eu-west-1 5.0 s ahead`, or only that there was one that was off.
+    /// Describes the clock skew, if any: `clock of eu-west-1 5.0 s ahead`.
     public static func wrongClock(_ conflict: Conflict) -> String? {
         guard let clock = conflict.wrongClock else { return nil }
         let lead = clock.leadNs

@@ -2,11 +2,11 @@ import ClusterReports
 public import CommandKit
 public import ControlAPI
 
-/// `atoll lag` for people.
+/// Renders the output of `atoll lag`.
 public struct LagView {
     let report: SupervisorAPI.Lag
     let style: TextStyle
-    /// Which of the windows; nil for the longest, which says most.
+    /// The window to show; nil selects the longest.
     var seconds: Int?
     var isOfIndexes = false
     /// The regions whose indexes are unknown.
@@ -65,7 +65,7 @@ public struct LagView {
             + StrandedView.text(self.report.stranded, self.style)
     }
 
-    /// Without global tables a region that died may still have what is nowhere else.
+    /// Even without global tables, a failed region may have data that exists nowhere else.
     public static func unlinked(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String
     {
         "no table replicates between regions\n"
@@ -99,7 +99,7 @@ public struct LagView {
     private static func microseconds(_ value: UInt64) -> String { Figures.duration(value * 1_000) }
 }
 
-/// What regions that cannot send have, and no other region; a line or two each.
+/// Renders the data that exists only in regions that cannot replicate it.
 public enum StrandedView {
     private static let namedMax = 8
 
@@ -107,7 +107,7 @@ public enum StrandedView {
         stranded.map { self.changes($0, style) + self.ownTables($0, style) }.joined()
     }
 
-    /// Of global tables.
+    /// Describes a region's unreplicated changes to global tables.
     private static func changes(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
         let region = entry.region
         let heard =
@@ -130,7 +130,7 @@ public enum StrandedView {
         return style.red("\(changes.text()) \(noun) only in \(region)") + "; \(heard)\n"
     }
 
-    /// The tables of a region that does not answer which no other region has.
+    /// Lists the tables that exist only in an unresponsive region.
     private static func ownTables(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
         let names = entry.ownTables
         guard !names.isEmpty else { return "" }

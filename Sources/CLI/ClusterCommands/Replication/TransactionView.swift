@@ -1,7 +1,7 @@
 public import CommandKit
 public import ControlAPI
 
-/// `atoll transactions` for people.
+/// Renders the output of `atoll transactions`.
 public struct TransactionView {
     public typealias Report = SupervisorAPI.Transactions
 
@@ -46,7 +46,7 @@ public struct TransactionView {
         return text
     }
 
-    /// Nobody else can write to these items, for as long as that partition does not answer.
+    /// Describes items that stay locked until another partition reports their outcome.
     private func line(_ held: Report.Held) -> String {
         let items = held.items
         let age = held.ageNs.map { ", for \(Figures.duration($0))" } ?? ""

@@ -3,9 +3,9 @@ import CommandKit
 import ControlAPI
 import Primitives
 
-/// What `atoll status` says of the scale of time, and of replicas whose time runs out.
+/// Renders the time scale and the deadlines of denied replicas for `atoll status`.
 enum LongRuleNotice {
-    /// Empty where time is real and every replica has its permission.
+    /// Returns an empty string if time is unscaled and no replica is denied.
     static func text(_ status: ClusterStatus, _ style: TextStyle) -> String {
         let time = status.time.flatMap(TimeScale.init(factor:)) ?? .real
         var text = ""

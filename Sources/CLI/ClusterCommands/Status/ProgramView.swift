@@ -2,7 +2,7 @@ import ClusterFiles
 import CommandKit
 import ControlAPI
 
-/// Which processes run which binary, for people.
+/// Renders which processes run which binary.
 struct ProgramView {
     private let programs: [ProgramStatus]
 
@@ -19,7 +19,7 @@ struct ProgramView {
         }.joined()
     }
 
-    /// For `atoll status`: nothing while all run the same.
+    /// Returns the lines for `atoll status`; empty while all processes run the same binary.
     func notice(_ style: TextStyle) -> String {
         guard self.programs.count > 1 else { return "" }
         let isMixed = self.programs.count { !$0.nodes.isEmpty } > 1

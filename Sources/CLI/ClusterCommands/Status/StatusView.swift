@@ -2,12 +2,12 @@ import ClusterReports
 public import CommandKit
 public import ControlAPI
 
-/// `atoll status` for people: nodes, tables, faults and what happened last.
+/// Renders the output of `atoll status`: nodes, tables, faults and recent events.
 public struct StatusView {
     private let status: ClusterStatus
     private let style: TextStyle
     var hasPartitions = false
-    /// ``ParsedCommand/choice``.
+    /// The options that select the cluster in suggested commands.
     var choice = ""
 
     public init(_ status: ClusterStatus, _ style: TextStyle) {
@@ -70,7 +70,7 @@ public struct StatusView {
     /// On a narrower terminal the gateway has a line of its own.
     private static let headlineWidth = 100
 
-    /// The regions that fail their clients although nodes are well; a line each.
+    /// One line for each region whose endpoint fails clients, even if its nodes are healthy.
     private var outages: String {
         self.status.regions.compactMap { region in
             guard let outage = region.outage else { return nil }
@@ -84,7 +84,7 @@ public struct StatusView {
         }.joined()
     }
 
-    /// Its address, or why there is none; and how often it had to be started again.
+    /// The gateway's address or state, and its restart count.
     private var gateway: String {
         let gateway = self.status.gateway
         let state = gateway.state
@@ -136,7 +136,7 @@ public struct StatusView {
         offset == 0 ? .number("–") : .warningNumber(Figures.signedDuration(offset))
     }
 
-    /// Of a process that does not answer nobody knows more than what was done to its disk.
+    /// For an unresponsive node, only a wipe of its disk is known.
     private static func disk(_ node: ClusterStatus.Node) -> TableCell {
         if node.wiped { return .bad("erased") }
         switch node.report?.disk {
@@ -152,7 +152,7 @@ public struct StatusView {
         case "ready":
             return node.standing == "member" ? .good(state) : .warning("ready, \(node.standing)")
         case "refilling":
-            // Leaders know how much is placed there; none may be left to ask.
+            // Only leaders know how many replicas are placed there, and none may respond.
             guard let copies = node.copies, copies.placed > 0 else {
                 return .warning("rebuilding: ?")
             }
@@ -167,12 +167,12 @@ public struct StatusView {
         }
     }
 
-    /// Why a node is dead, where an agent has said more of that than a cell takes.
+    /// Returns a dead node's exit reason if it is too long for a table cell.
     private static func longEnd(of node: ClusterStatus.Node) -> String? {
         node.lastExit.flatMap { node.state == "dead" && $0.count > 30 ? $0 : nil }
     }
 
-    /// A node's part of its region's ring: `33.1 %`.
+    /// Returns a node's share of its region's hash ring: `33.1 %`.
     private static func share(of node: ClusterStatus.Node) -> String {
         guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else {
             return "–"
@@ -191,7 +191,7 @@ public struct StatusView {
         for name in names {
             for (region, tables, last) in all {
                 guard let report = tables.first(where: { $0.name == name }) else {
-                    // Of a region where nobody answers, only what it had is known.
+                    // For an unresponsive region, only its last reported tables are known.
                     if tables.isEmpty, last.contains(name) {
                         let unknown = [TableCell](repeating: .number("–"), count: 3)
                         table.row(

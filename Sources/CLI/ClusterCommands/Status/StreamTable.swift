@@ -1,7 +1,7 @@
 public import CommandKit
 public import ControlAPI
 
-/// `atoll streams` for people.
+/// Renders the output of `atoll streams`.
 public struct StreamTable {
     let report: SupervisorAPI.Streams
     let style: TextStyle
@@ -31,7 +31,7 @@ public struct StreamTable {
     }
 
     private static func row(_ stream: SupervisorAPI.Stream) -> [TableCell] {
-        // What a partition without a leader has nobody knows.
+        // A leaderless partition's counts are unknown, so the sums are lower bounds.
         let isWhole = stream.status != nil
         let least = isWhole ? "" : "≥ "
         let status = stream.status ?? "?"
@@ -43,7 +43,7 @@ public struct StreamTable {
             .number(least + stream.openShards.description),
             .plain(stream.keptSinceNs.map { TimeText.moment($0) } ?? "–"),
             .number(least + Figures.bytes(stream.bytes)),
-            // What has ended leaves the rest of the room to others.
+            // A disabled stream releases its unused space to other streams.
             .number(
                 status == "DISABLED"
                     ? "–" : least + Figures.bytes(stream.bytesMax)
@@ -53,7 +53,7 @@ public struct StreamTable {
         ]
     }
 
-    /// One line for `atoll status` about streams that lose changes before their time.
+    /// Returns the line for `atoll status` about streams that are trimmed early.
     static func shortened(_ streams: [SupervisorAPI.Stream], _ style: TextStyle) -> String {
         guard !streams.isEmpty else { return "" }
         let names = streams.map { stream in

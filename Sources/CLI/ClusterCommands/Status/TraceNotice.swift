@@ -1,9 +1,9 @@
 import CommandKit
 import ControlAPI
 
-/// What `atoll status` says of spans: the sum of what the gateway and the nodes tell.
+/// Renders the span counts of the gateway and all nodes for `atoll status`.
 enum TraceNotice {
-    /// Empty where nothing is traced.
+    /// Returns an empty string if tracing is off.
     static func text(_ status: ClusterStatus, _ style: TextStyle) -> String {
         let gateway = status.gateway.traces.flatMap { $0 }
         let reports = ([gateway] + status.nodes.map { $0.report?.traces }).compactMap { $0 }

@@ -2,7 +2,7 @@ import ClusterReports
 public import CommandKit
 public import ControlAPI
 
-/// `atoll dax` for people: of each cluster its nodes, its tables, its ages, and what is stale.
+/// Renders the output of `atoll dax`: each cluster's nodes, tables, entry ages and stale items.
 public struct CacheView {
     private typealias Cluster = SupervisorAPI.DaxUse.Cluster
 
@@ -137,7 +137,7 @@ public struct CacheView {
             + self.style.dim("  \(more)To flush the cache: \(flush)") + "\n"
     }
 
-    /// `10ms`, `42s`, `4m 58s`, `1h`: as a topology writes it.
+    /// Formats a duration as a topology file does: `10ms`, `42s`, `4m 58s`, `1h`.
     private static func span(_ nanoseconds: UInt64) -> String {
         let seconds = nanoseconds / 1_000_000_000
         guard seconds > 0 else { return "\(nanoseconds / 1_000_000)ms" }
@@ -146,7 +146,7 @@ public struct CacheView {
             .joined(separator: " ")
     }
 
-    /// What `atoll dax flush` has done.
+    /// Renders the result of `atoll dax flush`.
     static func flushed(_ report: SupervisorAPI.DaxFlush, _ style: TextStyle) -> String {
         let what = report.table.map { "table \($0)" } ?? "all tables"
         let (done, open) = (report.flushed, report.unconfirmed)

@@ -4,13 +4,13 @@ import ControlAPI
 import JSON
 import Throttling
 
-/// `atoll capacity` for people.
+/// Renders the output of `atoll capacity`.
 struct CapacityView {
     typealias Capacity = SupervisorAPI.Capacity
 
     let report: Capacity
     let style: TextStyle
-    /// One table was asked for: it is shown in full even if nothing was refused.
+    /// Whether the user named a table, which is then shown in full even without throttling.
     let isOfOneTable: Bool
 
     private static let keysMax = 5
@@ -89,7 +89,7 @@ struct CapacityView {
         return grid.rendered(self.style)
     }
 
-    /// Of a region that is silent only what it had told is known.
+    /// An unresponsive region's last reported values are shown as lower bounds.
     private static func figures(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
         let least = isKnown ? "" : "≥ "
         let (peak, refused) = (least + Self.text(use.peakPerSecond), least + "\(use.refused)")

@@ -6,13 +6,13 @@ import Glibc
 import JSON
 import Primitives
 
-/// `atoll partition split` and `merge`: begins one, and follows it to its end.
+/// Runs `atoll partition split` and `merge`, and waits for the operation to finish.
 struct ReshapeCommand {
     let command: ParsedCommand
     let console: Console
     let client: ControlClient
 
-    /// For so long nobody waits without progress: longer than the catalog does.
+    /// The timeout without progress, which is longer than the catalog's own.
     private static let patience: Nanoseconds = .seconds(60)
 
     func run() throws(ClusterError) -> Int32 {
@@ -76,7 +76,7 @@ struct ReshapeCommand {
         }
     }
 
-    /// Returns the table or index and the finished operation, once these heirs serve.
+    /// Returns the table or index and the finished operation, once these child partitions serve.
     @MainLoop private func follow(_ heirs: [UInt64], in region: String, _ loop: EventLoop)
         async throws(ClusterError) -> (SupervisorAPI.Partitions.Table, NodeAPI.Succession)
     {
@@ -111,7 +111,7 @@ struct ReshapeCommand {
         )
     }
 
-    /// On a terminal progress is one line that is written over.
+    /// Overwrites one progress line, on a terminal only.
     private func show(_ text: String) {
         guard !self.command.has("--json"), isatty(STDOUT_FILENO) == 1 else { return }
         self.console.print(

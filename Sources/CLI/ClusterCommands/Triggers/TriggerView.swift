@@ -1,11 +1,11 @@
 import CommandKit
 import ControlAPI
 
-/// `atoll triggers` for people.
+/// Renders the output of `atoll triggers`.
 struct TriggerView {
     let style: TextStyle
 
-    /// `logs` tells where a function's output is, if it has printed anything.
+    /// Lists the triggers; `logs` returns the path of a function's output, if it has any.
     func list(_ triggers: [SupervisorAPI.Trigger], logs: (String) -> String?) -> String {
         guard !triggers.isEmpty else {
             return
@@ -34,7 +34,7 @@ struct TriggerView {
             + triggers.map { self.troubles(of: $0, logs) }.joined()
     }
 
-    /// What a partition that nobody reads has counted is missing.
+    /// Returns a lower bound if some partitions are not being read.
     private static func count(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> Measured {
         guard let count else { return .unknown }
         return trigger.partitionsRead == trigger.partitions ? .exact(count) : .atLeast(count)
@@ -46,7 +46,7 @@ struct TriggerView {
 
     static func shortened(_ id: String) -> String { String(id.prefix(8)) }
 
-    /// How old the oldest change is that the function has not taken.
+    /// Returns the age of the oldest change that the function has not processed.
     private func behind(_ trigger: SupervisorAPI.Trigger) -> TableCell {
         if !trigger.enabled { return .dim("disabled") }
         if !trigger.known { return .warning("unknown") }
@@ -55,7 +55,7 @@ struct TriggerView {
         return age > 5_000_000_000 ? .warningNumber(text) : .number(text)
     }
 
-    /// What people should know of a trigger, a line each.
+    /// Returns a trigger's warnings, one per line.
     private func troubles(of trigger: SupervisorAPI.Trigger, _ logs: (String) -> String?) -> String
     {
         let name = self.style.yellow(Self.shortened(trigger.id)) + ": "
@@ -81,10 +81,10 @@ struct TriggerView {
         return text
     }
 
-    /// From then on a call is worth a word.
+    /// The duration after which a running invocation is reported.
     private static let patience: UInt64 = 10_000_000_000
 
-    /// A function's words, in one line.
+    /// Shortens a function's error message to one line.
     private static func line(_ error: String) -> String { KeyText.line(error, max: 300) }
 
     private func states(of trigger: SupervisorAPI.Trigger) -> [String] {
@@ -105,7 +105,7 @@ struct TriggerView {
             )
         }
         if trigger.deleted {
-            // Kinesis is named by an ARN, and is no trigger to Lambda's API.
+            // A Kinesis destination has an ARN, and Lambda's API cannot remove it.
             let end =
                 trigger.function.hasPrefix("arn:")
                 ? "It is removed automatically when those changes expire"
@@ -128,7 +128,7 @@ struct TriggerView {
         return lines
     }
 
-    /// One call, as `--follow` shows it.
+    /// Renders one invocation for `--follow`.
     func line(_ call: NodeAPI.TriggerCall) -> String {
         let time = TimeText.moment(call.atNs)
         let changes = Figures.count(call.changes, "change")

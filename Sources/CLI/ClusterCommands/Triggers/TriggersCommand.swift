@@ -4,7 +4,7 @@ import ControlAPI
 import Glibc
 import JSON
 
-/// `atoll triggers`.
+/// Runs `atoll triggers`.
 struct TriggersCommand {
     let command: ParsedCommand
     let console: Console

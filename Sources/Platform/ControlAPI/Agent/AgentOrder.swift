@@ -1,35 +1,35 @@
 public import JSON
 
-/// What a supervisor tells an agent, four times a second and whenever it changes.
+/// The desired state that a supervisor sends an agent, four times a second and on every change.
 ///
-/// It says what should be, so one that is lost or comes twice does no harm.
+/// It is declarative, so a lost or duplicated order does no harm.
 public struct AgentOrder: Message, Equatable {
-    /// What the node's process should be.
+    /// The desired state of the node's process.
     public enum Wish: String, JSONEnum {
         case running, frozen, dead
     }
 
-    /// What is asked once.
+    /// A one-time action.
     public enum Deed: String, JSONEnum {
-        /// Try a node again that has ended for its data.
+        /// Start the node again, even if it exited because of corrupt data.
         case start
-        /// Delete its data: it has lost its disk.
+        /// Delete the node's data, as if it had lost its disk.
         case erase
-        /// Delete all: it has never been in a cluster.
+        /// Delete everything, as if the node had never been in a cluster.
         case forget
-        /// Undo every fault, and take orders from anybody.
+        /// Undo every fault, and accept any supervisor.
         case detach
     }
 
-    /// Who gives it, for people; no two supervisors say the same.
+    /// The sender's unique, human-readable name.
     public var supervisor = ""
-    /// Of its topology: the agent of another cluster takes no orders.
+    /// The digest of the sender's topology; an agent of another cluster rejects the order.
     public var shape = ""
-    /// An order that a later one has overtaken is not carried out.
+    /// The sequence number; the agent ignores an order that a later one has overtaken.
     public var sequence: UInt64 = 0
     public var wish = Wish.running
     @Omitted public var deed: Deed?
-    /// While the agent reports earlier ones.
+    /// The KMS keys, which are sent while the agent reports older ones.
     @Omitted public var keys: SavedKeys?
     public init() {}
 }

@@ -1,11 +1,11 @@
 public import JSON
 public import Topology
 
-/// What an agent says of itself and of its node, to its supervisor and to other agents.
+/// The state of an agent and its node, as reported to the supervisor and to other agents.
 public struct AgentReport: Message, Equatable {
     /// A process of the node.
     public struct Process: Equatable, Sendable {
-        /// No other has it: process ids repeat, in containers at once.
+        /// A unique ID; process IDs repeat, and in containers they do so immediately.
         public var id: String
         public var pid: Int32
         public var isFrozen = false
@@ -16,33 +16,33 @@ public struct AgentReport: Message, Equatable {
         }
     }
 
-    /// Of the nodes that its topology has: ``shape(of:)``.
+    /// The digest of the nodes in the agent's topology, from ``shape(of:)``.
     public var shape = ""
-    /// A digest of its topology's file.
+    /// The digest of the agent's topology file.
     public var file = ""
-    /// Of the keys of KMS that it has: ``SavedKeys/savedAt``.
+    /// The ``SavedKeys/savedAt`` of the agent's KMS keys.
     public var keysAtNs: UInt64 = 0
-    /// Names its disk; one that is lost comes back under another name.
+    /// The ID of the node's disk; a replaced disk gets a new ID.
     public var disk = ""
-    /// The disks that the cluster was founded with, by node; nil before.
+    /// The disk IDs with which the cluster was bootstrapped, by node; nil before that.
     @Omitted public var founders: [String]?
-    /// What it knows of the starts of its region's other nodes.
+    /// The starts of the region's other nodes that the agent has recorded.
     @Omitted public var starts: JSONValue?
     /// The members of ``nodeProcess``.
     @Omitted private var process: String?
     @Omitted private var pid: Int32?
     @Omitted private var isFrozen: Bool?
-    /// When that was started, on ``clockNs``, if there had been one before.
+    /// When the process started, on ``clockNs``; nil unless it had a predecessor.
     @Omitted public var resumedAtNs: UInt64?
-    /// Why there is no process: what it waits for, or how the last one has ended.
+    /// Why there is no process: what the agent is waiting for, or how the last one exited.
     @Omitted public var absence: String?
     public var isDamaged = false
-    /// Changes whenever it has undone faults on its node by itself.
+    /// Changes whenever the agent heals its node's faults by itself.
     public var healings = 0
-    /// The clock that its node measures by, and its host's time of day; in nanoseconds.
+    /// The node's measurement clock and the host's wall clock, in nanoseconds.
     public var clockNs: UInt64 = 0
     public var wallNs: UInt64 = 0
-    /// It has agreed on that clock, which stays from then on.
+    /// Whether the agents have agreed on the measurement clock, which is then fixed.
     public var isClockSet = false
     /// In the response to an order: what the agent could not do.
     @Omitted public var error: String?
@@ -70,15 +70,15 @@ public struct AgentReport: Message, Equatable {
         }
     }
 
-    /// Equal for topologies whose nodes can be one cluster: the same name, nodes and copies.
+    /// Returns a digest of the name, nodes and replication factor, which all hosts must share.
     public static func shape(of topology: Topology) -> String {
         let words = [topology.name, "\(topology.replicationFactor)"] + topology.nodes.map(\.name)
         return TopologyFiles.digest(Array(words.joined(separator: " ").utf8))
     }
 
-    /// What is said of an agent whose shape is another.
+    /// The error of an agent whose topology has another digest.
     public static let otherShape =
         "has a topology with a different name, nodes or replication factor"
-    /// What is said before the name of the one that it obeys.
+    /// The prefix of the error that names the supervisor to which an agent is attached.
     public static let otherSupervisor = "obeys another supervisor: "
 }

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// By how much one clock is ahead of another, and by how much that may be wrong.
+/// The offset of one clock from another, with its error bound.
 public struct ClockOffset: Equatable, Sendable {
     public var nanoseconds: Int64
     public var error: Nanoseconds
@@ -10,7 +10,7 @@ public struct ClockOffset: Equatable, Sendable {
         self.error = error
     }
 
-    /// The least that holds all of them; nil for none.
+    /// Creates the smallest interval that contains all offsets; nil if there are none.
     public init?(spanning offsets: [ClockOffset]) {
         guard let low = offsets.map(\.low).min(), let high = offsets.map(\.high).max() else {
             return nil
@@ -21,14 +21,14 @@ public struct ClockOffset: Equatable, Sendable {
     private var low: Int128 { Int128(self.nanoseconds) - Int128(self.error) }
     private var high: Int128 { Int128(self.nanoseconds) + Int128(self.error) }
 
-    /// The clocks differ for certain.
+    /// Whether the offset exceeds its error, so that the clocks certainly differ.
     public var isCertain: Bool { self.nanoseconds.magnitude > self.error }
 
     func contradicts(_ other: ClockOffset) -> Bool {
         self.low > other.high || other.low > self.high
     }
 
-    /// Of two clocks that were both held against a third.
+    /// Returns the offset between two clocks that were both measured against a third.
     public static func - (lhs: Self, rhs: Self) -> Self {
         ClockOffset(
             Int64(clamping: Int128(lhs.nanoseconds) - Int128(rhs.nanoseconds)),
@@ -38,12 +38,12 @@ public struct ClockOffset: Equatable, Sendable {
 
 }
 
-/// Measures another host's clock by asking for it, after Cristian.
+/// Estimates the offset of another host's clock with Cristian's algorithm.
 ///
-/// It was read somewhere between question and answer, so half of the round trip bounds the error
-/// whichever way was the slower. The best reading counts, and grows less certain as it ages.
+/// The clock was read between request and response, so half the round trip bounds the error even on
+/// an asymmetric path. The gauge keeps the best reading, whose error grows with age.
 public struct ClockGauge: Sendable {
-    /// Clocks are taken to drift apart by less than one part in so many: 200 ppm.
+    /// The inverse of the assumed maximum drift between clocks, 200 ppm.
     private static let steadiness: UInt64 = 5_000
 
     private var best: (offset: ClockOffset, at: UInt64)?
@@ -51,22 +51,22 @@ public struct ClockGauge: Sendable {
     public init() {}
 
     /// - Parameters:
-    ///   - reading: what the other clock showed.
-    ///   - own: what this one showed when the answer came.
-    ///   - roundTrip: from question to answer.
-    ///   - now: on the monotonic clock.
+    ///   - reading: the time on the remote clock.
+    ///   - own: the time on the local clock when the response arrived.
+    ///   - roundTrip: the time from request to response.
+    ///   - now: the time on the monotonic clock.
     public mutating func take(_ reading: UInt64, own: UInt64, roundTrip: Nanoseconds, now: UInt64) {
         let half = roundTrip - roundTrip / 2
         let ahead = Int128(reading) - Int128(own) + Int128(half)
         let offset = ClockOffset(Int64(clamping: ahead), error: half)
-        // One that contradicts the best shows that a clock was set.
+        // A reading that contradicts the best one shows that a clock was set.
         if let known = self.offset(now: now), known.error < half, !known.contradicts(offset) {
             return
         }
         self.best = (offset, now)
     }
 
-    /// Nil before the first reading.
+    /// Returns the current estimate; nil before the first reading.
     public func offset(now: UInt64) -> ClockOffset? {
         self.best.map { offset, at in
             let age = now - min(now, at)

@@ -1,8 +1,8 @@
 public import JSON
 
-/// All that KMS has, as supervisors and agents hand it to each other: the later one wins.
+/// The state of KMS as supervisors and agents exchange it; the last writer wins.
 ///
-/// So a supervisor that attaches from another directory goes on with the keys of the one before.
+/// A supervisor that attaches from another directory thus inherits its predecessor's keys.
 public struct SavedKeys: Codable, Equatable, Sendable {
     public let json: JSONValue
 
@@ -10,7 +10,7 @@ public struct SavedKeys: Codable, Equatable, Sendable {
     public init(from decoder: any Decoder) throws { self.json = try JSONValue(from: decoder) }
     public func encode(to encoder: any Encoder) throws { try self.json.encode(to: encoder) }
 
-    /// By the time of day, but later than whatever it has replaced; zero for none at all.
+    /// The wall-clock time of the save, always later than the version it replaced; zero if empty.
     public var savedAt: UInt64 { self.json["savedAtNs"]?.uint64 ?? 0 }
 
     public func replaced(by regions: JSONValue, at now: UInt64) -> SavedKeys {

@@ -8,7 +8,7 @@ import JSON
 import Primitives
 import Topology
 
-/// What experiments need of a cluster: what there is to break, and the faults of `atoll fault`.
+/// Gives FIS experiments the cluster's inventory of targets, and injects their faults.
 @MainLoop struct FaultBench {
     private let faults: FaultController
     private var processes: Processes { self.faults.processes }
@@ -16,10 +16,10 @@ import Topology
 
     init(of faults: FaultController) { self.faults = faults }
 
-    /// No fault is injected or healed any more.
+    /// Whether the cluster has stopped injecting and healing faults.
     var isClosed: Bool { self.cluster.isStopping }
 
-    // MARK: What there is
+    // MARK: Inventory
 
     func inventory(of region: String, withTables: Bool) async throws(FaultError) -> Inventory {
         let zones = self.processes.members.filter { $0.region == region }.map {
@@ -31,7 +31,7 @@ import Topology
             zones: Set(zones).sorted()
         )
         guard withTables else { return inventory }
-        // Nodes are asked, not the endpoint: that may be broken, and counts who asks.
+        // Query the nodes directly: the endpoint may be faulty, and counts every request.
         for node in self.processes.members where node.region == region && node.answers {
             guard let tables = await self.globalTables(at: node.port, in: region) else { continue }
             inventory.globalTables = tables
@@ -55,7 +55,7 @@ import Topology
         return tables
     }
 
-    /// Nil when no node tells; a table that comes or goes just now has none.
+    /// Returns nil if no node responds; a table that is being created or deleted has no tags.
     private func tags(of table: String, in region: String) async -> [Tag]? {
         let questions = self.processes.regionQuestions
         var question: JSONValue = ["ResourceArn": .string(Inventory.arn(of: table, in: region))]

@@ -9,7 +9,7 @@ public import KMSService
 public import Primitives
 import Topology
 
-/// Hosts KMS in every region, and sees to it that nodes and backups know what it has.
+/// Hosts KMS in every region, and propagates key states to the nodes and the backup host.
 @MainLoop public final class KeyHost: ServiceHost {
     public let signingName = "kms"
     private let context: ServiceContext
@@ -18,12 +18,12 @@ import Topology
     private let backups: BackupHost
     private lazy var archivist = Archivist(self, self.context, self.processes, self.backups)
     public private(set) var regions: [RegionKeys]
-    /// Counts the changes of what nodes are to know.
+    /// Counts the key changes that nodes must reload.
     private var revision = 0
-    /// By node, the one that it has read; a process that starts reads the last by itself.
+    /// The revision that each node has loaded; a starting process reads the latest by itself.
     private var told: [String: Int] = [:]
     private var isCatchingUp = false
-    /// Nodes know only what is in the file.
+    /// Whether the key file is up to date; nodes learn of keys only from that file.
     private var isSaved = true
 
     init(_ context: ServiceContext, _ processes: Processes, _ backups: BackupHost) {
@@ -45,7 +45,7 @@ import Topology
         }
     }
 
-    /// Goes on with those of another supervisor.
+    /// Adopts the keys of another supervisor.
     public func adopt(_ keys: SavedKeys) {
         self.processes.hosts?.keys = keys
         self.keep(RegionKeys.all(saved: keys.json))
@@ -85,12 +85,12 @@ import Topology
         for (key, loss) in self.backups.keys.losses where loss != before.losses[key] {
             self.context.note("\(key) is \(loss.until == nil ? loss.cause.rawValue : "Enabled")")
         }
-        // A key can be named by a table as soon as its client has heard of it.
+        // Update the nodes first: the client may use the key as soon as it has the response.
         if self.backups.keys != before { await self.tell() }
         return ServiceReply(output, .json11)
     }
 
-    /// A replica without its key is denied, which makes records that earlier binaries cannot read.
+    /// Rejects key revocation while a node runs a binary that cannot read the resulting records.
     private func checkVersions() throws(ServiceFailure) {
         let older = self.processes.members.map(\.name).first {
             self.processes.programs.program(of: $0).formats.newest < Formats.longRules
@@ -103,7 +103,7 @@ import Topology
     }
 
     public func tick(now: WallTime) {
-        // What was made in a region leaves with it.
+        // A removed region's keys are deleted with it.
         let present = self.regions.filter { self.context.regions().contains($0.region) }
         if present.count < self.regions.count || !self.isSaved { self.keep(present) }
         for region in present.map(\.region) {
@@ -125,7 +125,7 @@ import Topology
         }
     }
 
-    /// Has the nodes read the file again; one that is frozen, or too busy, is told later.
+    /// Makes the nodes reload the key file; a frozen or busy node is retried later.
     public func tell() async {
         let (nodes, revision) = (self.behind, self.revision)
         await self.processes.hosts?.tell(nodes.map(\.index))

@@ -2,7 +2,7 @@ public import ClusterFiles
 public import CommandKit
 public import Topology
 
-/// The topology in force: the topology file, and the nodes and regions that are members.
+/// The current topology: the topology file, and the nodes and regions that are members.
 @MainLoop public final class Membership {
     /// The topology file that was started or applied last, and its bytes.
     public private(set) var file: Topology

@@ -1,7 +1,7 @@
 public import CommandKit
 public import JSON
 
-/// Keeps what users have defined in the cluster's directory, a JSON file for each name.
+/// Stores user-defined AWS resources in the cluster's directory, one JSON file per name.
 @MainLoop public final class ServiceShelf {
     private let folder: String
     /// Whether a saved file must survive a power cut.
@@ -43,9 +43,9 @@ public import JSON
         return nil
     }
 
-    /// A failure is told once, and not fatal: the cluster runs without the file.
+    /// Saves a file; a failure is logged once, and the cluster runs without the file.
     ///
-    /// - Returns: whether it is saved.
+    /// - Returns: whether the file was saved.
     @discardableResult
     public func save(_ value: JSONValue, as name: String) -> Bool {
         guard self.isOurs() else { return false }

@@ -2,11 +2,11 @@ public import ClusterFiles
 public import CommandKit
 public import ControlAPI
 
-/// The processes of one DAX cluster, and what they said at the latest look.
+/// The processes of one DAX cluster, with their status at the latest poll.
 @MainLoop public final class DaxCluster {
     public private(set) var plan: DaxPlan
     public private(set) var nodes: [DaxProcess]
-    /// Counts the changes of the plan, which processes have to read.
+    /// Counts the plan changes that running processes must reload.
     public private(set) var revision = 0
 
     init(_ plan: DaxPlan) {
@@ -14,7 +14,7 @@ public import ControlAPI
         self.nodes = plan.nodes.map { DaxProcess($0) }
     }
 
-    /// Takes on a later plan; returns the nodes that it has no more.
+    /// Adopts a new plan, and returns the processes that it drops.
     public func follow(_ plan: DaxPlan) -> [DaxProcess] {
         guard plan != self.plan else { return [] }
         let former = self.nodes
@@ -28,14 +28,14 @@ public import ControlAPI
         return former.filter { old in !self.nodes.contains { $0 === old } }
     }
 
-    /// Who says that it is the primary; of two the later.
+    /// The node that claims to be the primary; if several do, the one with the highest term.
     public var primary: DaxProcess? {
         self.nodes.filter { $0.status?.role == "primary" }.max {
             $0.status?.term ?? 0 < $1.status?.term ?? 0
         }
     }
 
-    /// Whether a node goes by the present plan, and follows the primary.
+    /// Whether a node has loaded the current plan and follows the primary.
     public func serves(_ node: DaxProcess) -> Bool {
         node.revision == self.revision && node.primary != nil
             && node.primary == self.primary?.node.place

@@ -8,29 +8,29 @@ import HTTPClient
 import JSON
 import Primitives
 
-/// Keeps the nodes of all DAX clusters running as their plans say, unless a fault holds them.
+/// Keeps the nodes of all DAX clusters running as planned, unless a fault kills or freezes them.
 ///
-/// A node that ends by itself is started again: unlike a node of the database it has no data that
-/// somebody might want to look at first.
+/// A crashed DAX node restarts automatically. Unlike a database node, it has no data that the user
+/// might want to inspect first.
 @MainLoop public final class DaxKeeper {
-    /// What it has of the supervisor.
+    /// The settings and callbacks that ``Processes`` provides.
     public struct Surroundings {
-        /// For configurations and logs.
+        /// The directory for configuration files and logs.
         public let folder: String
         public let isClosedInside: Bool
-        /// The binary to start; throws when the directory is not the cluster's any more.
+        /// Returns the binary to start; throws if the cluster's directory was deleted or replaced.
         public let program: () throws(ClusterError) -> String
         public let hold: (DaxPlan.Node) -> ProcessEffect?
-        /// A node is in no plan any more.
+        /// Called when a node has been removed from its plan.
         public let left: (DaxPlan.Node) -> Void
         public let note: (String) -> Void
-        /// A process has come or gone.
+        /// Called when a process may have started or exited.
         public let changed: () -> Void
     }
 
-    /// In the order of their regions, the topology's first.
+    /// The clusters, sorted by their region's position in the topology.
     public private(set) var clusters: [DaxCluster] = []
-    /// Of no plan any more, and perhaps not gone yet.
+    /// Processes that were removed from their plans, and may not have exited yet.
     private var dismissed: [DaxProcess] = []
     private var isStopping = false
     private let surroundings: Surroundings
@@ -50,7 +50,7 @@ import Primitives
 
     // MARK: Processes
 
-    /// Makes these the clusters of one origin.
+    /// Replaces the clusters of one origin with these.
     public func keep(_ plans: [DaxPlan], from origin: DaxPlan.Origin) {
         let former = self.clusters.filter { $0.plan.origin == origin }
         guard former.count != plans.count || !former.allSatisfy({ plans.contains($0.plan) })
@@ -64,7 +64,7 @@ import Primitives
             }
             self.dismissed += cluster.nodes
             self.clusters.removeAll { $0 === cluster }
-            // What stays only takes room.
+            // A failure to delete only wastes disk space.
             try? Files.remove(self.folder(of: cluster.plan))
         }
         for plan in plans where !former.contains(where: { $0.plan.label == plan.label }) {
@@ -76,14 +76,14 @@ import Primitives
         self.settle()
     }
 
-    /// Kills, stops, continues and starts processes as plans and faults say, all at one instant.
+    /// Kills, freezes, resumes and starts processes to match the plans and faults, without waiting.
     public func settle() {
         guard !self.isStopping else { return }
         for cluster in self.clusters {
             for node in cluster.nodes {
                 let hold = self.surroundings.hold(node.node)
                 if hold == .killed { node.kill() } else { node.setStopped(hold == .stopped) }
-                // Who is going may still have the port.
+                // A removed process may hold the port until it exits.
                 guard hold == nil, node.pid == nil, node.restsUntil <= self.loop.now,
                     !self.dismissed.contains(where: \.isEnding)
                 else { continue }
@@ -126,11 +126,11 @@ import Primitives
         let when = pause == 0 ? "now" : "in \(Figures.duration(pause))"
         self.surroundings.note("\(node.name) exited: \(reason); restarting \(when)")
         self.surroundings.changed()
-        // Timers count in whole milliseconds, and this one must not come early.
+        // Timers have millisecond resolution, and this one must not fire early.
         self.loop.timer(afterNanoseconds: pause + .milliseconds(2)) { self.settle() }
     }
 
-    /// Returns once all processes that were killed are gone.
+    /// Returns once all killed processes have exited.
     public func waitForEnds() async {
         while (self.nodes + self.dismissed).contains(where: \.isEnding) {
             await self.loop.sleep(milliseconds: 2)
@@ -147,7 +147,7 @@ import Primitives
 
     private func folder(of plan: DaxPlan) -> String { self.surroundings.folder + "/" + plan.label }
 
-    /// Returns the path of the configuration.
+    /// Writes a cluster's configuration file, and returns its path.
     private func write(_ plan: DaxPlan) throws(ClusterError) -> String {
         let lists = self.folder(of: plan) + "/attribute-lists"
         let isClosed = self.surroundings.isClosedInside
@@ -162,7 +162,7 @@ import Primitives
         return path
     }
 
-    /// Has processes read their plan, if it has changed; who does not answer is told next time.
+    /// Reloads the processes whose plan has changed; the next call retries those that fail.
     public func brief() async {
         for cluster in self.clusters {
             let revision = cluster.revision
@@ -179,14 +179,14 @@ import Primitives
         }
     }
 
-    /// Once a second: starts and tells whom that has failed for.
+    /// Retries failed starts and reloads; called once a second.
     public func catchUp() {
         guard !self.isEmpty else { return }
         self.settle()
         MainLoop.start { await self.brief() }
     }
 
-    // MARK: Looks
+    // MARK: Polling
 
     /// Polls the nodes of these clusters for their status.
     public func look(at clusters: [DaxCluster]) async {
@@ -204,7 +204,7 @@ import Primitives
         return self.clusters.map(\.status)
     }
 
-    /// Waits until every node of these clusters that no fault holds follows their primary.
+    /// Waits until every node of these clusters follows its primary, except nodes under a fault.
     public func waitUntilServing(_ clusters: [DaxCluster]) async throws(ClusterError) {
         let deadline = self.loop.now + Self.patience
         let known = clusters.flatMap(\.nodes).map { (node: $0, failures: $0.failures) }
@@ -217,7 +217,7 @@ import Primitives
                 .filter { self.surroundings.hold($0.node) == nil }
             guard !waiting.isEmpty else { return }
             guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
-            // Once may be somebody's doing; twice it is the node's own.
+            // One exit may be an external kill; two indicate a startup failure.
             if let node = known.first(where: { $0.node.failures > $0.failures + 1 })?.node {
                 let reason = node.lastExit ?? "?"
                 throw ClusterError("\(node.name) exited during startup: \(reason)", hint: hint)
@@ -233,7 +233,7 @@ import Primitives
         }
     }
 
-    /// What is not as the plans say, for `atoll heal --all`.
+    /// Describes what still differs from the plans, for `atoll heal --all`.
     public func leftovers() async -> [String] {
         let stopped = self.nodes.compactMap { node -> String? in
             guard let pid = node.pid, ProcessTable.isStopped(pid) else { return nil }

@@ -5,22 +5,22 @@ public import EventLoop
 import Glibc
 public import Primitives
 
-/// One DAX node's process as its keeper sees it.
+/// The process of one DAX node.
 ///
-/// It holds nothing that must be kept, so it is never asked to end: it is killed.
+/// It has no durable state, so it is always killed instead of being shut down.
 @MainLoop public final class DaxProcess {
     public var node: DaxPlan.Node
-    /// Stopped in its tracks (SIGSTOP).
+    /// Whether the process is frozen with SIGSTOP.
     public private(set) var isStopped = false
-    /// What this process said at the latest look; nil when it did not answer.
+    /// The status at the latest poll; nil if the process did not respond.
     public private(set) var status: DaxNodeAPI.Status?
-    /// How the last process ended, for people.
+    /// A description of how the last process exited.
     public private(set) var lastExit: String?
-    /// Ends that nobody asked for, and starts that failed.
+    /// The number of unexpected exits and failed starts.
     public private(set) var failures = 0
-    /// It is not started before then, by the loop's clock.
+    /// The earliest time of the next start, on the loop's clock.
     public private(set) var restsUntil: UInt64 = 0
-    /// Its cluster's revision that the process has read.
+    /// The revision of the cluster's plan that the process has loaded.
     public var revision = 0
     private var child: ChildProcess?
     private var isKilled = false
@@ -33,9 +33,9 @@ public import Primitives
     public var name: String { self.node.name }
     public var port: UInt16 { self.node.port }
     public var pid: Int32? { self.child?.pid }
-    /// Runs and is not stopped: it should answer.
+    /// Whether the process is running and not frozen, and should therefore respond.
     public var answers: Bool { self.child != nil && !self.isStopped && !self.isKilled }
-    /// The place of the node that it follows, or its own.
+    /// The position of the primary that this node follows, which may be its own.
     public var primary: Int? { self.status?.primary }
 
     public var state: String {
@@ -45,7 +45,7 @@ public import Primitives
         return self.primary == nil ? "starting" : "ready"
     }
 
-    /// Starts a process; `onExit` is told whether its end was asked for.
+    /// Starts a process; `onExit` receives whether ``kill()`` caused the exit.
     public func start(
         _ command: ChildProcess.Command,
         on loop: EventLoop,
@@ -60,7 +60,7 @@ public import Primitives
         }
     }
 
-    /// It has ended by itself, or could not be started; returns the pause before the next start.
+    /// Records a crash or a failed start, and returns the backoff before the next start.
     public func fail(_ reason: String, at now: UInt64) -> Nanoseconds {
         let pause = self.policy.ended(after: now - self.startedAt)
         (self.lastExit, self.restsUntil, self.startedAt) = (reason, now + pause, now)
@@ -68,28 +68,28 @@ public import Primitives
         return pause
     }
 
-    /// The next start need not wait.
+    /// Cancels the backoff before the next start.
     public func wake() { self.restsUntil = 0 }
 
-    /// Takes the answer of the process `pid`, unless that has ended or was stopped since.
+    /// Stores the response of the process `pid`, unless it has exited or been frozen since.
     public func hear(_ status: DaxNodeAPI.Status?, of pid: Int32?) {
         guard pid == self.pid, self.answers else { return }
         self.status = status
         self.hasAnswered = self.hasAnswered || status != nil
     }
 
-    /// Begins to kill the process.
+    /// Sends SIGKILL, without waiting for the exit.
     public func kill() {
         guard let child = self.child else { return }
         (self.isKilled, self.status) = (true, nil)
-        // One that has just ended needs no signal.
+        // This fails harmlessly if the process has just exited.
         try? child.kill(SIGKILL)
     }
 
-    /// It was killed, and is not gone yet.
+    /// Whether the process was killed and has not exited yet.
     public var isEnding: Bool { self.child != nil && self.isKilled }
 
-    /// Stops the process in its tracks, or lets it go on.
+    /// Freezes or resumes the process.
     public func setStopped(_ isStopped: Bool) {
         guard let child = self.child, isStopped != self.isStopped else { return }
         try? child.kill(isStopped ? SIGSTOP : SIGCONT)

@@ -3,7 +3,7 @@ public import CommandKit
 import ControlAPI
 import EventLoop
 
-/// Takes a node out of the gateway's turn, so that it can stop without failing a request.
+/// Takes a node out of the gateway's rotation, so that it can stop without failing a request.
 @MainLoop public struct GatewayDrain {
     public let node: String
     public let processes: Processes
@@ -13,12 +13,12 @@ import EventLoop
         (self.node, self.processes) = (node, processes)
     }
 
-    /// Every request is answered within eight seconds of its beginning at a node.
+    /// The drain timeout, which exceeds the eight seconds in which a node answers any request.
     private static let patience: UInt64 = 10_000_000_000
 
-    /// Begins it for a time, and waits until the node has answered all that it was asked.
+    /// Drains the node for `span` milliseconds, and waits for its in-flight requests to finish.
     ///
-    /// - Returns: false when it has not, or when no other node of its region serves.
+    /// - Returns: false on a timeout, or if no other node of its region serves.
     public func begin(forMilliseconds span: UInt64) async -> Bool {
         let deadline = self.cluster.loop.now + Self.patience
         while self.cluster.loop.now < deadline {
@@ -31,13 +31,13 @@ import EventLoop
         return false
     }
 
-    /// Gives the node its turn again.
+    /// Returns the node to the rotation.
     ///
-    /// - Returns: whether the gateway finds it healthy.
+    /// - Returns: whether the gateway considers it healthy.
     @discardableResult
     public func end() async -> Bool { await self.order(0)?.health == "healthy" }
 
-    /// The same, and waits a while for the gateway to find it so: the next one may be drained then.
+    /// Ends the drain and waits until the node is healthy, so that the next one can be drained.
     public func endWhenHealthy() async {
         let deadline = self.cluster.loop.now + Self.patience
         while await !self.end(), self.cluster.loop.now < deadline {

@@ -5,43 +5,42 @@ import Glibc
 import HTTPClient
 public import Primitives
 
-/// Runs the gateway, and starts it again when it ends although nobody asked it to.
+/// Runs the gateway, and restarts it after an unexpected exit.
 ///
-/// A gateway that ends before it has ever served is not started again: then `atoll up` has failed.
+/// A gateway that exits before it has ever served is not restarted, and `atoll up` fails.
 @MainLoop public final class GatewayKeeper {
     public enum Condition: String {
-        /// Its process runs and does not answer yet.
+        /// The process is running but does not respond yet.
         case starting
         case ready
         case dead
     }
 
-    /// An end that nobody asked for.
+    /// An unexpected exit.
     public struct End {
-        /// `killed by signal 9`.
+        /// The cause, such as `killed by signal 9`.
         public var how: String
         public var at: UInt64
-        /// Before the next start.
+        /// The backoff before the next start.
         public var pause: Nanoseconds
-        /// With those right before it.
+        /// The number of consecutive exits, including this one.
         var inARow: Int
     }
 
-    /// What the supervisor tells people.
+    /// An event for the supervisor's log.
     public enum Event {
         case ended(End)
         case cannotStart(ClusterError)
-        /// The gateway of an earlier end has been replaced.
+        /// A restarted gateway is serving.
         case servesAgain(after: Nanoseconds, End)
-        /// It records no more, and serves on.
+        /// The gateway has stopped recording the history, but still serves.
         case historyEnded(String)
     }
 
     public private(set) var condition = Condition.dead
     public private(set) var lastEnd: End?
-    /// Starts that followed an end.
     private(set) var restarts = 0
-    /// Why its history ended early, behind which no later process may go on.
+    /// Why recording stopped early; a restarted gateway must not append to that history.
     public private(set) var historyFailure: String?
     private var child: ChildProcess?
     private var startedAt: UInt64 = 0
@@ -57,10 +56,10 @@ public import Primitives
     private let tell: (Event) -> Void
 
     /// - Parameters:
-    ///   - port: where it answers for all regions.
+    ///   - port: the gateway's port for all regions.
     ///   - loop: the supervisor's loop.
-    ///   - launch: starts a process with all that is in force; its argument is told how it ended.
-    ///   - tell: hears of what nobody asked for.
+    ///   - launch: starts a process with the current settings; its argument is the exit handler.
+    ///   - tell: receives unexpected events.
     init(
         port: UInt16,
         on loop: EventLoop,
@@ -86,7 +85,7 @@ public import Primitives
         MainLoop.start { await self.watchStart() }
     }
 
-    /// Asks the new process until it answers or ends.
+    /// Polls the new process until it responds or exits.
     private func watchStart() async {
         let pid = self.pid
         while let pid, self.pid == pid, !self.isStopping {
@@ -103,7 +102,7 @@ public import Primitives
         }
     }
 
-    /// Asks whether it still records: once it is dead, nobody can tell.
+    /// Polls for a recording failure, which cannot be learned after the gateway dies.
     private func watchHistory(of pid: Int32) async {
         while self.pid == pid, !self.isStopping {
             if let status = await self.poll() {
@@ -145,8 +144,7 @@ public import Primitives
         }
     }
 
-    /// Starts a gateway that waits for its next start, and waits until it serves; false when it
-    /// does not in time.
+    /// Skips any restart backoff and waits until the gateway serves; returns false on a timeout.
     public func serves(withinMilliseconds patience: UInt64) async -> Bool {
         let deadline = self.loop.now + patience * 1_000_000
         if self.nextStart != nil { self.startAgain(after: 0) }
@@ -157,7 +155,7 @@ public import Primitives
         return true
     }
 
-    // MARK: The end
+    // MARK: Shutdown
 
     public func stop() {
         self.isStopping = true
@@ -167,7 +165,7 @@ public import Primitives
     }
 
     public func signal(_ number: Int32) {
-        // One that has just ended needs none.
+        // This fails harmlessly if the process has just exited.
         try? self.child?.kill(number)
     }
 
@@ -175,7 +173,7 @@ public import Primitives
         while self.child != nil { await self.loop.sleep(milliseconds: 5) }
     }
 
-    // MARK: Telling
+    // MARK: Status
 
     /// Returns the gateway's own status; nil if it does not respond.
     public func poll() async -> GatewayAPI.Status? {

@@ -55,7 +55,7 @@ extension Processes {
                 let json = JSONValue(encoding: self.routes.orders).serialized()
                 arguments += ["--routes", String(decoding: json, as: UTF8.self)]
             }
-            // From its first moment on: a request must not slip through before.
+            // Faults go on the command line, so that no request is served before they apply.
             let faults = self.cluster.topology.presentRanks.filter {
                 self.plan.endpoint(of: $0) != .none
             }.map { self.endpointSettings(of: $0) }

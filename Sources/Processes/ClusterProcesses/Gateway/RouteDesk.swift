@@ -5,13 +5,13 @@ public import DNSFailover
 import JSON
 import Topology
 
-/// Owns the routing controls, which outlast a gateway and a start, and speaks for the global
-/// endpoint, which runs in the gateway.
+/// Owns the routing controls, which survive restarts of the gateway and the cluster, and serves the
+/// API of the gateway's global endpoint.
 @MainLoop public final class RouteDesk {
     public enum Refusal: Error {
         case noEndpoint
         case control(RoutingControls.Refusal)
-        /// The switches are set, and the gateway is told of them when it answers again.
+        /// The controls are saved, and the gateway receives them when it responds again.
         case gatewaySilent
     }
 
@@ -22,19 +22,19 @@ import Topology
     private let shelf: ServiceShelf
     public private(set) var controls: RoutingControls
     private var checks = false
-    /// The orders that the gateway has confirmed; nil while nobody knows which it has.
+    /// The routing controls that the gateway has confirmed; nil while they are unknown.
     private var told: GatewayAPI.RoutingRequest?
-    /// Orders must reach the gateway in their order.
+    /// Serializes updates, so that they reach the gateway in order.
     private let turn = Turnstile()
 
-    /// Not before the directory is prepared.
+    /// Loads the saved controls; the cluster's directory must already be prepared.
     init(of processes: Processes) {
         self.processes = processes
         self.shelf = processes.cluster.store.makeShelf()
         self.controls = RoutingControls(off: self.shelf.load(Self.file)?.texts("off") ?? [])
     }
 
-    /// Those that have a control: none without a global endpoint.
+    /// The regions that have a routing control; empty without a global endpoint.
     public var regions: [String] {
         self.cluster.topology.routing == nil ? [] : self.cluster.regionNames
     }
@@ -42,22 +42,22 @@ import Topology
     /// The routing controls that the gateway should have.
     public var orders: GatewayAPI.RoutingRequest {
         let withheld = self.withheld.keys.sorted()
-        // With all off the router would choose among all, also those that are withheld.
+        // With every region off, the router would choose among all, including withheld ones.
         let isLastResort =
             self.fit.count < self.regions.count && !self.fit.contains(where: self.controls.isOn)
         let off = withheld + (isLastResort ? [] : self.controls.off)
         return .init { ($0.off, $0.checks) = (off, self.checks) }
     }
 
-    /// Whether the gateway may go by other orders.
+    /// Whether the gateway's routing controls may be out of date.
     public var isBehind: Bool { self.checks && !self.regions.isEmpty && self.told != self.orders }
 
-    /// The regions that are off whatever their control says, and why; none if that would be all.
+    /// The regions that are off regardless of their control, with reasons; empty if all would be.
     ///
-    /// One that is gone stays among them, as the gateway has it until its reload.
+    /// A removed region stays in the list, because the gateway knows it until its next reload.
     private var withheld: [String: String] {
         var reasons: [String: String] = [:]
-        // Of two regions of one name the later one counts.
+        // If two regions have the same name, the later one wins.
         for region in self.cluster.charter.regions {
             reasons[region.name] =
                 switch region.standing {
@@ -69,24 +69,24 @@ import Topology
         return self.regions.contains { reasons[$0] == nil } ? reasons : [:]
     }
 
-    /// The regions that clients may be sent to.
+    /// The regions that are eligible for client traffic.
     private var fit: [String] {
         let withheld = self.withheld
         return self.regions.filter { withheld[$0] == nil }
     }
 
-    /// Lets health checks begin, once the regions serve.
+    /// Enables health checks, once the regions serve.
     public func begin() async {
         self.checks = true
         await self.catchUp()
     }
 
-    /// Sends the orders unless the gateway has them.
+    /// Sends the routing controls unless the gateway has confirmed them.
     public func catchUp() async {
         if self.isBehind { _ = await self.tellGateway() }
     }
 
-    /// Sets all or none; returns how the endpoint stands then.
+    /// Sets the controls atomically, and returns the endpoint's new state.
     public func set(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
         async throws(Refusal) -> GatewayAPI.Routing
     {
@@ -113,7 +113,7 @@ import Topology
         return status
     }
 
-    /// Nil without a global endpoint, or without an answer.
+    /// Returns the global endpoint's state; nil if there is none or the gateway does not respond.
     public func routing(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
         self.regions.isEmpty ? nil : await self.call(GatewayAPI.routing, NoParameters(), timeout)
     }

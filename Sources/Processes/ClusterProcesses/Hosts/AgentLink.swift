@@ -5,26 +5,26 @@ import HTTPClient
 import JSON
 public import Primitives
 
-/// A supervisor's line to the agent of one node: what it wishes, and what it has last heard.
+/// The connection to one node's agent, with the node's desired state and the last report.
 @MainLoop public final class AgentLink {
-    /// How the last question has fared.
+    /// The outcome of the last request.
     public enum Contact: Equatable {
         case unasked
         case heard
-        /// Nobody listens there, so its node has ended too: it does not outlive its agent.
+        /// The connection was refused, so the node is dead too: it never outlives its agent.
         case gone
-        /// Nothing is known of it, for this reason.
+        /// The agent is unreachable for this reason, and its state is unknown.
         case silent(String)
-        /// It answers, and takes no orders from here, for this reason.
+        /// The agent responds but rejects this supervisor, for this reason.
         case refusing(String)
     }
 
-    /// One question that is lost is no silence.
+    /// How long requests must fail before the agent counts as unreachable.
     private static let silenceMin: Nanoseconds = .seconds(2)
     private static let patienceMilliseconds: UInt64 = 2_000
-    /// Until the way is measured, and allowed for.
+    /// The timeout until the round trip has been measured and can be added to it.
     private static let firstMilliseconds: UInt64 = 6_000
-    /// A deed may take its time: a disk is deleted.
+    /// The timeout for slow actions, such as erasing a disk.
     private static let deedMilliseconds: UInt64 = 30_000
     private static let roundTripsKept = 12
 
@@ -36,10 +36,10 @@ public import Primitives
     public private(set) var contact = Contact.unasked
     public private(set) var heardAt: UInt64?
     public private(set) var report: AgentReport?
-    /// Its node's clock against the loop's, and its host's time of day against this machine's.
+    /// Offsets of the node's clock from the loop's, and of the host's wall clock from this one's.
     public private(set) var clock = ClockGauge()
     private(set) var wall = ClockGauge()
-    /// Of the last answers.
+    /// The round trips of the latest responses.
     private var roundTrips: [Nanoseconds] = []
     private var sequence: UInt64 = 0
     private var answered: UInt64 = 0
@@ -51,12 +51,12 @@ public import Primitives
         self.port = port
     }
 
-    /// The shortest of late: longer ones have waited for a processor.
+    /// The shortest recent round trip; longer ones include time spent waiting for a CPU.
     public var roundTrip: Nanoseconds? { self.roundTrips.min() }
 
     public var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
 
-    /// The supervisor that it obeys instead.
+    /// The other supervisor that the agent is attached to, if any.
     var rival: String? {
         guard case .refusing(let reason) = self.contact else { return nil }
         return Self.rival(in: reason)
@@ -68,7 +68,7 @@ public import Primitives
         return String(reason.dropFirst(AgentReport.otherSupervisor.count))
     }
 
-    /// Why it cannot be given orders, to follow "its agent"; nil when it can.
+    /// Why the agent cannot be controlled, as a phrase to follow "its agent"; nil if it can.
     public var trouble: String? { Self.trouble(of: self.contact) }
 
     private static func trouble(of contact: Contact) -> String? {
@@ -82,9 +82,9 @@ public import Primitives
         }
     }
 
-    /// Sends the wish now, beside any order that is under way.
+    /// Sends the desired state and an optional action now, even if another request is in flight.
     ///
-    /// - Returns: what went wrong, to follow "its agent"; nil once the agent has done it.
+    /// - Returns: the failure, as a phrase to follow "its agent"; nil on success.
     @discardableResult
     public func tell(_ deed: AgentOrder.Deed? = nil) async -> String? {
         self.sequence += 1
@@ -108,12 +108,12 @@ public import Primitives
         let report = AgentReport(response: answer?.json)
         let error = (try? answer?.json?.decoded(as: APIError.Body.self))?.error
         let contact = report == nil ? Self.contact(by: result, error) : .heard
-        // What was overtaken tells of the past.
+        // Ignore a response that a later one has overtaken.
         if order.sequence > self.answered { self.take(contact, answer, report, of: order.sequence) }
         return contact == .heard ? error : Self.trouble(of: contact)
     }
 
-    /// Of a question that has brought no report.
+    /// Classifies a request that returned no report.
     private static func contact(by result: HTTPResult, _ error: String?) -> Contact {
         switch result {
         case .success: .refusing(error ?? "returned no status report")
@@ -139,14 +139,14 @@ public import Primitives
         if let answer, let report {
             (self.report, self.heardAt) = (report, now)
             let (arrivedAt, trip) = (answer.arrivedAt, answer.roundTrip)
-            // This machine's time of day when the answer came, at most; and by how much less.
+            // An upper bound on the local wall clock when the response arrived, and its error.
             let wall = TimeText.now - (now - arrivedAt)
             let doubt = self.desk.loop.now - now
             self.clock.take(report.clockNs, own: arrivedAt, roundTrip: trip, now: now)
             self.wall.take(report.wallNs, own: wall, roundTrip: trip + doubt, now: now)
             self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
         }
-        // Its node may have missed what is in force, or forgotten it.
+        // The node may have missed or lost the current fault settings.
         let isBehind =
             former != .heard || self.report?.nodeProcess != before?.nodeProcess
             || self.report?.healings != before?.healings

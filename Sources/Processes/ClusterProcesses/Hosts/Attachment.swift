@@ -5,21 +5,22 @@ import Primitives
 import TLS
 import Topology
 
-/// How `atoll up --attach` joins nodes that somebody else has started.
+/// Attaches `atoll up --attach` to nodes that agents have started.
 ///
-/// It does not insist on all of them: it is needed most when some are down.
+/// It does not require all nodes, because it is needed most when some are down.
 @MainLoop public struct Attachment {
     public let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
     public let hosts: HostDesk
 
-    /// For agents that do not answer, once all others serve; one that obeyed a supervisor which
-    /// has died does so for five seconds more.
+    /// How long to wait for unresponsive agents once all other nodes serve.
+    ///
+    /// An agent stays attached to a dead supervisor for five more seconds.
     private static let absentPatience: Nanoseconds = .seconds(8)
-    /// For nodes that run and do not serve, once others do.
+    /// How long to wait for running nodes that are not ready, once others serve.
     private static let latePatience: Nanoseconds = .seconds(20)
 
-    /// Before anything of the cluster's directory is deleted: `--fresh` may fail.
+    /// Contacts the agents; call it before deleting local files, because `--fresh` may fail.
     public func begin() async throws(ClusterError) {
         do throws(TLSError) {
             let hosts = self.cluster.topology.hosts(portOffset: self.cluster.options.portOffset)
@@ -31,7 +32,7 @@ import Topology
         if self.cluster.options.start.isFresh { try await self.beginAnew() }
     }
 
-    /// Returns when nodes serve; says which do not.
+    /// Waits until nodes serve, and warns of those that do not.
     public func complete() async throws(ClusterError) {
         try await self.wait { waited in
             let late = self.processes.nodes.filter { $0.condition != .ready }
@@ -53,7 +54,7 @@ import Topology
         )
     }
 
-    /// All are dead before any is erased, all empty before any forgets, and so on to their start.
+    /// Kills, erases, resets and starts the nodes, finishing each phase on all before the next.
     private func beginAnew() async throws(ClusterError) {
         try await self.wait { _ in self.hosts.links.allSatisfy { $0.contact == .heard } }
         let all = Array(self.processes.nodes.indices)
@@ -68,7 +69,7 @@ import Topology
                 hint: "When all agents respond, run again: \(self.cluster.options.start.line())"
             )
         }
-        // Who is not told now is by the next order.
+        // An agent that misses this request starts its node on the next one.
         try? await self.hosts.start(all)
     }
 
@@ -104,7 +105,7 @@ import Topology
         }
     }
 
-    /// Why each node does not serve that does not.
+    /// The reason for each node that is not serving.
     private var missing: [String] {
         let unheard = self.hosts.links.compactMap { link in
             link.trouble.map { self.hosts.sentence(link.node, $0) }

@@ -1,16 +1,16 @@
 public import ControlAPI
 import Topology
 
-/// Where the real network is cut between hosts that the supervisor reaches: no fault tells of it.
+/// Detects real network partitions between reachable hosts, which no injected fault explains.
 extension HostDesk {
-    /// A node that is younger may not have been dialled yet.
+    /// The uptime below which a node's peers may not have connected to it yet.
     private static let diallingMilliseconds: UInt64 = 5_000
 
-    /// An entry for each pair of hosts, of what the nodes say of their streams, by node.
+    /// Returns one entry for each disconnected pair of hosts; `answers` is indexed by node.
     public func cuts(among nodes: [NodeProcess], _ answers: [NodeAPI.Status?]) -> [ClusterStatus
         .Cut]
     {
-        // One whose disk refuses writes keeps away from its peers by itself.
+        // A node whose disk rejects writes disconnects from its peers deliberately.
         let settled = zip(nodes, answers).filter { _, answer in
             answer?.uptimeMs ?? 0 > Self.diallingMilliseconds && answer?.disk == "ok"
         }

@@ -8,26 +8,25 @@ public import HTTPClient
 import Primitives
 import Topology
 
-/// The nodes of a supervisor that has started none: it learns of their processes from their
-/// agents, and has these kill, freeze and start them.
+/// Monitors, kills, freezes and starts nodes on other hosts through their agents.
 ///
-/// Nodes also come and go without it. One that has come, or was out of reach, is told of the
-/// faults in force.
+/// Nodes also start and exit without the supervisor. A node that has started, or is reachable
+/// again, receives the active faults.
 @MainLoop public final class HostDesk {
     private static let pollMilliseconds: UInt64 = 250
     private static let startPatience: Nanoseconds = .seconds(8)
 
     private unowned let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
-    /// What agents call this supervisor when they refuse another.
+    /// This supervisor's name, which agents report when they reject another.
     public let name: String
     public let shape: String
     public let hosts: [String]
-    /// By node.
+    /// The connections to the agents, by node index.
     public private(set) var links: [AgentLink] = []
-    /// Nodes that may not know what the plan says of them.
+    /// Nodes whose fault settings may be out of date.
     private var untold: Set<Int> = []
-    /// Nodes read them from a file, which their agents write.
+    /// The KMS keys, which each agent writes to a file for its node.
     public var keys = SavedKeys()
     /// Receives the keys that another supervisor left with an agent.
     public var onNewerKeys: (SavedKeys) -> Void = { _ in }
@@ -53,9 +52,9 @@ import Topology
         }
     }
 
-    // MARK: Listening
+    // MARK: Polling
 
-    /// Asks every agent again and again from now on, each at its own pace.
+    /// Starts polling every agent, each in its own loop.
     public func begin() {
         for link in self.links { self.repeating { await link.tell() } }
         self.repeating { await self.catchUp() }
@@ -70,7 +69,7 @@ import Topology
         }
     }
 
-    /// Makes what the supervisor thinks of a node what its agent has said.
+    /// Updates a node's state from its agent's latest report, and logs the changes.
     public func follow(_ link: AgentLink, formerly former: AgentLink.Contact, isBehind: Bool) {
         guard !self.isDetached else { return }
         let node = self.processes.nodes[link.node]
@@ -85,7 +84,7 @@ import Topology
         }
         guard self.cluster.phase == .ready else { return }
         if let trouble = link.trouble, let rival = link.rival, self.isOutnumbered(by: rival) {
-            // Its faults are undone, and its gateway leads to a cluster that it knows nothing of.
+            // Its faults are undone, and it can no longer track the cluster behind its gateway.
             return self.cluster.run.fail(
                 ClusterError(self.sentence(link.node, trouble), hint: "This supervisor is exiting.")
             )
@@ -108,7 +107,7 @@ import Topology
         }
     }
 
-    /// Of two that have some agents each, one must give way.
+    /// Whether this supervisor must yield to a rival that has more agents; names break ties.
     private func isOutnumbered(by rival: String) -> Bool {
         let own = self.links.count { $0.contact == .heard }
         return (own, self.name) < (self.links.count { $0.rival != nil }, rival)
@@ -127,11 +126,11 @@ import Topology
         }
     }
 
-    // MARK: Orders
+    // MARK: Commands
 
-    /// Tells these agents their wishes at the same instant.
+    /// Sends these agents their desired state concurrently.
     ///
-    /// - Returns: what went wrong, a sentence for each.
+    /// - Returns: one sentence for each failure.
     @discardableResult
     public func tell(_ nodes: [Int], _ deed: AgentOrder.Deed? = nil) async -> [String] {
         guard !nodes.isEmpty, !self.isDetached || deed == .detach else { return [] }
@@ -146,21 +145,21 @@ import Topology
         return "the agent of \(name) on \(link.host):\(link.port) \(trouble)"
     }
 
-    /// Refuses a fault on processes that could not be brought about, nor undone.
+    /// Rejects a process fault that an unreachable agent could neither apply nor heal.
     public func checkAgents(of nodes: [Int]) throws(FaultError) {
         try Self.check(
             nodes.compactMap { node in self.links[node].trouble.map { self.sentence(node, $0) } }
         )
     }
 
-    /// Has agents start their nodes; one that cannot be told now is told when it answers.
+    /// Makes agents start their nodes; an unreachable agent does so when it responds again.
     public func start(_ nodes: [Int]) async throws(FaultError) {
         for node in nodes {
             self.links[node].wish = .running
             self.processes.nodes[node].isAwaited = true
         }
         try Self.check(await self.tell(nodes, .start))
-        // An agent that has just been started asks the others first.
+        // A newly started agent first queries the other agents.
         let deadline = self.loop.now + Self.startPatience
         while self.loop.now < deadline, !self.cluster.isStopping,
             nodes.map({ self.processes.nodes[$0] }).contains(where: {
@@ -171,7 +170,7 @@ import Topology
         }
     }
 
-    /// Has agents delete the data of nodes that do not run.
+    /// Makes agents delete the data of stopped nodes.
     public func erase(_ nodes: [Int]) async throws(FaultError) {
         var troubles: [String] = []
         for node in nodes {
@@ -189,16 +188,16 @@ import Topology
 
     /// Leaves the nodes running, without faults.
     ///
-    /// - Returns: the agents that could not be told; they heal by themselves in time.
+    /// - Returns: the failures; those agents heal their nodes after a timeout.
     func detach() async -> [String] {
         self.isDetached = true
         let known = self.links.filter { $0.heardAt != nil && $0.contact != .gone && !$0.isRefusing }
         return await self.tell(known.map(\.node), .detach)
     }
 
-    // MARK: Keys of KMS
+    // MARK: KMS keys
 
-    /// Takes those that another supervisor has left with an agent.
+    /// Fetches newer keys that another supervisor left with an agent.
     func learnKeys() async {
         let link = self.links.first {
             $0.contact == .heard && $0.report?.keysAtNs ?? 0 > self.keys.savedAt

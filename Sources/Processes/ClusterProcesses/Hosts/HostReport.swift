@@ -2,9 +2,9 @@ public import ControlAPI
 public import Dashboard
 import EventLoop
 
-/// What is known of the hosts, and of their clocks.
+/// Reports the state of the hosts and their clocks.
 extension HostDesk {
-    /// An entry a host, in the order of the topology.
+    /// Returns one entry per host, in topology order.
     public func status(_ nodes: [NodeProcess]) -> [HostStatus] {
         let now = self.loop.now
         return self.hosts.map { host in
@@ -32,10 +32,10 @@ extension HostDesk {
         return self.clock(of: destination, nodes).map { $0 - source }
     }
 
-    /// For a moment of this film.
+    /// Returns the clock offsets of regions and hosts for one timeline sample.
     public func clocks(of film: Film, _ nodes: [NodeProcess]) -> Moment.Clocks {
         let clocks = film.regions.map { self.clock(of: $0.name, nodes) }
-        // The loop's own clock is years from theirs, and only their differences matter.
+        // The loop's clock can be years from theirs, and only their differences matter.
         let origin = ClockOffset(clocks.compactMap { $0 }.first?.nanoseconds ?? 0, error: 0)
         return Moment.Clocks(
             regions: clocks.map { $0.map { ($0 - origin).filmed } },
@@ -43,13 +43,13 @@ extension HostDesk {
         )
     }
 
-    /// By the best reading of any of its agents.
+    /// Returns a host's wall-clock offset, from the most precise reading among its agents.
     private func timeOfDay(on host: String) -> ClockOffset? {
         self.links.filter { $0.host == host }.compactMap { $0.wall.offset(now: self.loop.now) }
             .min { $0.error < $1.error }
     }
 
-    /// What holds the clocks of all its nodes.
+    /// Returns the offset interval that contains the clocks of all nodes in a region.
     private func clock(of region: String, _ nodes: [NodeProcess]) -> ClockOffset? {
         let own = self.links.filter { nodes[$0.node].region == region }
         return ClockOffset(spanning: own.compactMap { $0.clock.offset(now: self.loop.now) })
@@ -57,7 +57,7 @@ extension HostDesk {
 }
 
 extension ClockOffset {
-    /// What rounding loses is within the error.
+    /// The offset in microseconds, with the rounding loss added to the error.
     fileprivate var filmed: Moment.Clocks.Offset {
         .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
     }

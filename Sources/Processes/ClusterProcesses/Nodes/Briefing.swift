@@ -3,26 +3,26 @@ public import CommandKit
 import ControlAPI
 import HTTPClient
 
-/// Has the processes of a cluster read its charter and its file again when these have changed.
+/// Makes the cluster's processes reload the charter and the topology file after a change.
 ///
-/// A process that starts reads them anyway. One that is frozen, or too busy, is told later.
+/// A starting process reads them anyway. A frozen or busy process is retried later.
 @MainLoop public final class Briefing {
     private unowned let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
-    /// The supervisor's revision that the gateway's process has read.
+    /// The membership revision that the gateway has loaded.
     var gatewayRevision = 0
-    /// The latest revision by which nodes were gone.
+    /// The latest revision that removed nodes.
     public var portsFreedAt = 0
     private var isCatchingUp = false
 
     init(of processes: Processes) { self.processes = processes }
 
-    /// The processes that go by former files.
+    /// The running nodes whose membership is out of date.
     public var behind: [NodeProcess] {
         self.processes.nodes.filter { $0.pid != nil && $0.revision < self.cluster.revision }
     }
 
-    /// The processes that would take a new node for the former one whose ports it gets.
+    /// The nodes that would mistake a new node for the removed one whose ports it reuses.
     public var mistaken: [NodeProcess] { self.behind.filter { $0.revision < self.portsFreedAt } }
 
     public var isGatewayBehind: Bool {
@@ -40,7 +40,7 @@ import HTTPClient
 
     public func tellGateway() async {
         let revision = self.cluster.revision
-        // The orders first: a region that they do not name is routed to as soon as it is known.
+        // Send the routing controls first: a new region gets traffic unless they turn it off.
         await self.processes.routes.catchUp()
         guard !self.processes.routes.isBehind, self.gatewayRevision < revision,
             await self.order(GatewayAPI.reload, [self.cluster.ports.gateway]) == [true]
@@ -48,7 +48,7 @@ import HTTPClient
         self.gatewayRevision = max(self.gatewayRevision, revision)
     }
 
-    /// Tells again, beside the caller, whoever should have answered and did not.
+    /// Retries failed reloads in the background.
     public func catchUp() {
         guard !self.isCatchingUp, self.isGatewayBehind || self.behind.contains(where: \.answers)
         else { return }

@@ -8,7 +8,7 @@ public import JSON
 import Primitives
 public import Topology
 
-/// One node's process as the supervisor sees it: a child, or what an agent tells of its own.
+/// One node's process: a child of the supervisor, or a remote process that an agent reports.
 @MainLoop public final class NodeProcess {
     public enum Condition: String {
         case starting, ready, stopping, dead
@@ -19,38 +19,38 @@ public import Topology
     public let region: String
     public let port: UInt16
     public var condition = Condition.dead
-    /// Stopped in its tracks (SIGSTOP).
+    /// Whether the process is frozen with SIGSTOP.
     public private(set) var isStopped = false
-    /// Its disk was erased, and its region has not let it in again: it can help nobody.
+    /// Whether the disk was erased and the node has not rejoined, so it counts for no majority.
     public var isEmpty = false
-    /// Its disk was erased, and no process has run on it since.
+    /// Whether the disk was erased and no process has run on it since.
     public private(set) var isErased = false
-    /// Its disk was erased, and it was not seen since to hold all that is placed on it.
+    /// Whether the disk was erased and the node has not yet been seen to be fully rebuilt.
     public var lacksCopies = false { didSet { if self.lacksCopies { self.refill = RefillMark() } } }
     public var refill = RefillMark()
-    /// What it holds of what is placed on it, as of the latest look; nil when it did not answer.
+    /// The state of the node's replicas at the latest poll; nil if it did not respond.
     public var filling: RebuildProgress?
     public var lookedAt: UInt64 = 0
-    /// How the last process ended, for people.
+    /// A description of how the last process exited.
     public private(set) var lastExit: String?
-    /// When the last process ended; what it had measured went with it.
+    /// When the last process exited, which also reset its counters.
     public private(set) var endedAt: UInt64?
-    /// The last process ended because what it has on disk is damaged.
+    /// Whether the last process exited because its data is corrupt.
     public private(set) var isDamaged = false
     public private(set) var startedAt: UInt64 = 0
-    /// Why its disk refuses writes, so that it cannot become ready.
+    /// Why the disk rejects writes, which keeps the node from becoming ready.
     public var stall: String?
-    /// Where in its log the last process began.
+    /// The offset in the node's log at which the last process started.
     var logStart = 0
-    /// The supervisor's revision that its process has read.
+    /// The membership revision that the process has loaded.
     public var revision = 0
-    /// It has just been given its number, and no process has run under it.
+    /// Whether the node was just added and has never run.
     var isNew = false
-    /// Nil unless it runs on another host.
+    /// The connection to the node's agent; nil unless the node runs on another host.
     public var agent: AgentLink?
-    /// What its agent has last told of.
+    /// The remote process, as its agent last reported it.
     private(set) var farProcess: AgentReport.Process?
-    /// Its agent was asked to start it, and has not told of a process since.
+    /// Whether the agent has been sent a start and has not reported a process since.
     var isAwaited = false
     /// A heal has released the node, and will start it when its old process has exited.
     public var isDueToStart = false
@@ -72,11 +72,11 @@ public import Topology
 
     public var isGone: Bool { self.node.isGone }
     public var name: String { self.node.name }
-    /// On whichever host it runs.
+    /// The process ID, on this machine or on the node's host.
     public var pid: Int32? { self.child?.pid ?? self.farProcess?.pid }
-    /// Nil also where it means another process on this machine.
+    /// The ID of a local process; nil for a remote one, whose ID is not valid on this machine.
     public var localPid: Int32? { self.child?.pid }
-    /// Runs, is not stopped and is within reach: it should answer.
+    /// Whether the process is running, not frozen and reachable, and should therefore respond.
     public var answers: Bool { self.pid != nil && !self.isStopped && self.agent?.trouble == nil }
     /// Whether the process runs and is not being stopped.
     public var takesRequests: Bool { self.answers && self.condition != .stopping && !self.isDown }
@@ -85,14 +85,14 @@ public import Topology
         self.takesRequests && (self.hasSettings || self.condition == .ready)
     }
     public var runsOrWillStart: Bool { self.pid != nil || self.isDueToStart }
-    /// Whether it runs is not known: its agent is not heard, and not known to be gone.
+    /// Whether the node's state is unknown, because its agent is unreachable but may be running.
     public var isOutOfReach: Bool {
         self.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false
     }
-    /// It does not run, or is to end as soon as its agent hears of that.
+    /// Whether the node is not running, or its agent is about to kill it.
     public var isDown: Bool { self.pid == nil || self.agent?.wish == .dead }
 
-    /// Starts a process; `onExit` is told unless the exit was asked for.
+    /// Starts a process; `onExit` is called only for an unexpected exit.
     public func start(
         _ command: ChildProcess.Command,
         on loop: EventLoop,
@@ -101,7 +101,7 @@ public import Topology
         precondition(self.child == nil, "\(self.name) runs already")
         self.begin(at: loop.now)
         self.child = try loop.spawn(command) { status, signal in
-            // Functions that it called belong to its group, and would do their work twice.
+            // Kill the functions in the node's process group, or their work would run twice.
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }
             self.child = nil
             self.endedAt = loop.now
@@ -130,14 +130,14 @@ public import Topology
         self.hasSettings = false
     }
 
-    /// Takes its agent's word; nil when there is no agent any more.
+    /// Updates the state from the agent's report, which is nil if the agent is not running.
     public func follow(_ report: AgentReport?, at now: UInt64) {
         let process = report?.nodeProcess
         if process?.id != self.farProcess?.id {
             if self.farProcess != nil {
                 self.endedAt = now
             } else if let report, let resumedAt = report.resumedAtNs, self.endedAt == nil {
-                // Before anybody was attached.
+                // The previous process exited before this supervisor attached.
                 self.endedAt = now - min(now, report.clockNs - min(report.clockNs, resumedAt))
             }
             self.condition = .dead
@@ -160,7 +160,7 @@ public import Topology
         return state
     }
 
-    /// How it comes back, for whoever reads that it ended.
+    /// Instructions for bringing the node back, for the message that reports its exit.
     public var wayBack: String {
         if self.agent?.contact == .gone { return "start the agent on \(self.agent?.host ?? "?")" }
         return self.isDamaged
@@ -169,7 +169,7 @@ public import Topology
             : "restart it: atoll fault restart \(self.name)"
     }
 
-    /// Its disk is gone.
+    /// Records that the node's disk was erased.
     public func erased() {
         self.isErased = true
         self.isEmpty = true
@@ -185,7 +185,7 @@ public import Topology
 
     func closeInput() { self.child?.closeInput() }
 
-    /// Returns once there is no process, or its agent has failed to say so.
+    /// Returns once the process has exited, or the request to its agent has failed.
     public func exited() async {
         await self.agent?.tell()
         guard self.child != nil else { return }
@@ -201,7 +201,7 @@ public import Topology
         await self.exited()
     }
 
-    /// Begins to kill the process, which is gone after ``exited()``.
+    /// Starts killing the process; ``exited()`` waits for the exit.
     public func sendKill() {
         self.agent?.wish = .dead
         guard self.child != nil else { return }
@@ -209,7 +209,7 @@ public import Topology
         self.signal(SIGKILL)
     }
 
-    /// Stops the process in its tracks, or lets it go on; an agent does so when it is told next.
+    /// Freezes or resumes the process; an agent applies this with its next request.
     public func setStopped(_ isStopped: Bool) {
         if let agent = self.agent {
             if agent.wish != .dead { agent.wish = isStopped ? .frozen : .running }

@@ -1,9 +1,9 @@
 public import ControlAPI
 
-/// How far a node has been refilled since its disk was lost.
+/// The high-water mark of a node's rebuild after a disk loss.
 ///
-/// A copy that is whole falls behind for a moment whenever clients write, and nobody speaks for one
-/// while its group elects a leader: neither is taken back. Only a copy that is made anew is.
+/// An in-sync replica lags briefly whenever clients write, and is unreported during an election.
+/// Neither lowers the mark. Only a replica that is rebuilt again does.
 public struct RefillMark: Equatable, Sendable {
     private var placed = 0
     private var whole = 0
@@ -11,9 +11,9 @@ public struct RefillMark: Equatable, Sendable {
 
     public init() {}
 
-    /// Takes what leaders say now, and gives what is true since then.
+    /// Merges the leaders' current report into the mark, and returns the progress to display.
     public mutating func take(_ now: RebuildProgress) -> RebuildProgress {
-        // Whose copies went with a deleted table is not known: counted anew.
+        // A table was deleted, and which replicas were its own is unknown, so count again.
         if now.placed < self.placed { self = Self() }
         self.placed = now.placed
         let possible = max(now.whole, now.placed - now.refilling)

@@ -2,13 +2,13 @@ public import CommandKit
 import HTTPClient
 public import JSON
 
-/// Asks regions about tables at their nodes, past the faults of endpoints and the history.
+/// Sends table requests directly to a region's nodes, bypassing endpoint faults and the history.
 @MainLoop public struct RegionQuestions {
     public let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
 
-    /// The status of a replica as another region has it: empty when there is none, nil when that
-    /// one does not say.
+    /// Returns a replica's status as the region `other` reports it: empty if there is no replica,
+    /// and nil if that region does not describe the table.
     public func replica(of table: String, in region: String, by other: String) async -> String? {
         guard let description = await self.describe(table, in: other) else { return nil }
         let replica = description.list("Replicas").first { $0["RegionName"]?.string == region }
@@ -19,14 +19,14 @@ public import JSON
         await self.ask("DescribeTable", ["TableName": .string(table)], in: region)?["Table"]
     }
 
-    /// Against deletion; nil when nobody says.
+    /// Returns whether a table has deletion protection; nil if no node responds.
     public func isProtected(_ table: String, in region: String) async -> Bool? {
         let answer = await self.ask("DescribeTable", ["TableName": .string(table)], in: region)
         if answer?.errorName == "ResourceNotFoundException" { return false }
         return answer?["Table"].map { $0["DeletionProtectionEnabled"] == true }
     }
 
-    /// - Returns: why it is refused, where asking again would not help.
+    /// Creates or deletes a replica, and returns the error if a retry would not help.
     public func update(_ table: String, _ action: String, _ region: String, by other: String) async
         -> String?
     {
@@ -38,7 +38,7 @@ public import JSON
         return answer?.errorMessage ?? "the request was rejected."
     }
 
-    /// The answer of the first node that has one, be it a refusal.
+    /// Returns the first response from a ready node that is not a server error.
     public func ask(_ operation: String, _ body: JSONValue, in region: String) async -> JSONValue? {
         let ready = self.processes.members.filter {
             $0.region == region && $0.answers && $0.condition == .ready

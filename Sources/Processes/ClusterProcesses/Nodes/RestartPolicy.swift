@@ -1,20 +1,20 @@
 public import Primitives
 
-/// When a process that ended by itself is started again: at once, and later and later while it does
-/// not last.
+/// The restart backoff for a crashed process: none at first, then exponential while it keeps
+/// crashing.
 public struct RestartPolicy: Equatable, Sendable {
-    /// A process that lived for so long was well.
+    /// The uptime after which a process counts as healthy, which resets the backoff.
     public static let lastingLife: Nanoseconds = .seconds(10)
-    /// Before the second start in a row; doubled for each one after it.
+    /// The backoff after the second consecutive exit, which doubles with each further one.
     public static let firstPause: Nanoseconds = .milliseconds(100)
     public static let pauseMax: Nanoseconds = .seconds(10)
 
-    /// Ends in a row of processes that did not last, the first of them included.
+    /// The number of consecutive exits since the backoff was reset.
     public private(set) var endsInARow = 0
 
     public init() {}
 
-    /// A process ended after a life of this length; returns how long to wait before the next start.
+    /// Records an exit after this uptime, and returns the delay before the next start.
     public mutating func ended(after life: Nanoseconds) -> Nanoseconds {
         if life >= Self.lastingLife { self.endsInARow = 0 }
         self.endsInARow += 1

@@ -8,9 +8,9 @@ public import Topology
 
 /// A node's wall clock, compared with the machine's.
 public struct ClockReading: Equatable, Sendable {
-    /// The node's minus the machine's, nanoseconds.
+    /// The node's time minus the machine's, in nanoseconds.
     public var error: Int64
-    /// What that grew by in a second, in millionths; nil when it was read only once.
+    /// The growth of the error, in parts per million; nil if the clock was read only once.
     public var driftPPM: Int64?
     public var settings: ClockSettings
 
@@ -20,7 +20,7 @@ public struct ClockReading: Equatable, Sendable {
         self.settings = settings
     }
 
-    /// From what the clock was off by at two instants of the monotonic clock.
+    /// Computes the drift from the errors at two instants of the monotonic clock.
     public init(
         error: Int64,
         at instant: UInt64,
@@ -33,13 +33,13 @@ public struct ClockReading: Equatable, Sendable {
         self.init(error: error, driftPPM: drift, settings: settings)
     }
 
-    /// Whether what was measured is what should be: the drift within 5 % and 20 ppm, the offset
-    /// within 2 ms and what the drift may have added since it began.
+    /// Whether the reported settings and the measurement match: the drift within 5% plus 20 ppm,
+    /// and the offset within 2 ms plus the drift that may have accumulated.
     public func fits(_ expected: ClockSettings) -> Bool {
         self.settings == expected && self.shows(expected)
     }
 
-    /// As ``fits(_:)``, by what was measured alone.
+    /// Like ``fits(_:)``, but ignores the settings that the node reports.
     public func shows(_ expected: ClockSettings) -> Bool {
         let drift = Int64(expected.driftPPM)
         guard let measured = self.driftPPM,
@@ -49,7 +49,7 @@ public struct ClockReading: Equatable, Sendable {
         return (self.error - expected.offsetNanoseconds).magnitude < 2_000_000 + drifted
     }
 
-    /// Between setting a clock and reading it.
+    /// The longest expected time between setting a clock and reading it.
     private static let driftingSecondsMax: UInt64 = 10
 
     public var text: String {
@@ -80,10 +80,10 @@ extension ClusterProbes {
         return leads.max() ?? 0
     }
 
-    /// What a clock that was ahead leaves behind when it is right again; nothing where it was not.
+    /// Reports the future timestamps that remain after a fast clock is healed, if there are any.
     ///
-    /// Its items win over newer writes until time has caught up with their stamps, which are no
-    /// later than it was ahead. Hybrid clocks that saw such a stamp count on from there.
+    /// Items with them win over newer writes until real time catches up, which takes at most
+    /// `lead`. Hybrid logical clocks that saw such a timestamp continue from it.
     private func stampsAhead(of lead: Int64) async -> [Measurement] {
         guard lead > 0 else { return [] }
         let nodes = self.processes.members.map(\.index)
@@ -96,7 +96,7 @@ extension ClusterProbes {
             let clock = self.processes.plan.clock(of: node)
             return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
         }
-        // Who does not answer may hold a later one.
+        // A node that did not respond may hold a later timestamp.
         let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.moment(greatest)
         let how = isHybrid ? "run ahead " : "win over newer writes "
         let left = Figures.duration(greatest - now)
@@ -115,10 +115,10 @@ extension ClusterProbes {
         ]
     }
 
-    /// Less is what a message takes.
+    /// The smallest lead to report; message latency can explain a smaller one.
     private static let stampsAheadMin: UInt64 = 100_000_000
 
-    /// Reads clocks at two instants; nil for nodes that gave no answer.
+    /// Reads each clock twice; the reading is nil for a node that did not respond.
     public func clocks(of nodes: [Int]) async -> [ClockReading?] {
         let earlier = await self.clockErrors(of: nodes)
         await self.cluster.loop.sleep(milliseconds: 500)

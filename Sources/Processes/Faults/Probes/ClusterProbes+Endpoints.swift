@@ -9,7 +9,7 @@ public import HTTPClient
 import JSON
 import Topology
 
-/// What a client met at an endpoint, and what it was to meet.
+/// The result of a client request to an endpoint, with the effect that it should show.
 public struct EndpointLook: Equatable, Sendable {
     public var effect: EndpointEffect
     public var result: HTTPResult
@@ -42,7 +42,7 @@ public struct EndpointLook: Equatable, Sendable {
         return "\(self.kind) in \(Figures.duration(answer.elapsed))"
     }
 
-    /// `503 ServiceUnavailableException`, `no answer`.
+    /// The result without its timing, such as `503 ServiceUnavailableException`.
     private var kind: String {
         switch self.result {
         case .success(let answer):
@@ -64,7 +64,7 @@ extension EndpointEffect {
 }
 
 extension ClusterProbes {
-    /// `GET /` on a region's port, as a client would see it.
+    /// Sends `GET /` to a region's port, as a client would.
     func askEndpoint(_ region: Int) async -> EndpointLook {
         let effect = self.processes.plan.endpoint(of: region)
         let patience =
@@ -124,7 +124,7 @@ extension ClusterProbes {
         return status?.regions.first { $0.region == name }?.errorRules
     }
 
-    /// Looks the region's name up at the cluster's name server.
+    /// Resolves the region's name at the cluster's DNS server.
     func dnsProbe(_ region: Int, _ change: PlanChange) -> Probe {
         let name = RouteName.regional(self.cluster.topology.regions[region].name)
         let subject = "dig \(name.text)"
@@ -146,7 +146,7 @@ extension ClusterProbes {
         }
     }
 
-    /// Queries the name server over TCP, where a message follows its length.
+    /// Queries the DNS server over TCP, where each message has a length prefix.
     private func lookUp(_ name: RouteName) async -> String {
         let query = DNSQuery.message(for: name)
         var reply: [UInt8] = []

@@ -20,7 +20,7 @@ extension FaultPlan {
     }
 }
 
-/// Measuring what links do: the sender tells what came back, the receiver what arrived.
+/// Measures links: the sender reports the replies, and the receiver reports the arrivals.
 extension ClusterProbes {
     /// Probes each link until it matches the plan, for about three seconds at most.
     ///
@@ -66,8 +66,9 @@ extension ClusterProbes {
         }
     }
 
-    /// Asks the first node of each link to probe the second, and the second what arrived; nil where
-    /// the first gave no answer.
+    /// Makes each link's source probe its target, and fetches the target's arrival count.
+    ///
+    /// The result is nil for a link whose source did not respond.
     public func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
         let requests = links.map { link, expectation in
             let timeout = expectation.timeoutMilliseconds + self.detour(of: link) / 1_000_000
@@ -92,7 +93,7 @@ extension ClusterProbes {
         return probes
     }
 
-    /// The real round trip of a link is no longer than that by way of this machine, as a rule.
+    /// Estimates an upper bound on a link's real round trip, from the path through this machine.
     private func detour(of link: DirectedLink) -> Nanoseconds {
         [link.source, link.target].reduce(0) {
             $0 + (self.processes.nodes[$1].agent?.roundTrip ?? 0)
@@ -130,13 +131,12 @@ extension ClusterProbes {
         }
     }
 
-    /// Where no probe came back in time, no burst would arrive.
+    /// Whether any probe returned in time; if none did, a burst would not arrive either.
     private static func letsThrough(_ probe: LinkProbe?) -> Bool {
         probe?.roundTrips.isEmpty == false
     }
 
-    /// Sends bursts over links and waits until they arrived, or should have; what their receivers
-    /// say.
+    /// Sends bursts, waits until they arrive or time out, and returns the receivers' reports.
     private func send(_ bursts: [Burst?], _ links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
         guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
         var runs: [UInt64?] = links.map { _ in nil }
@@ -168,7 +168,7 @@ extension ClusterProbes {
         }
     }
 
-    /// What the targets of links say arrived of runs; nil where there is no run, or no answer.
+    /// Fetches each target's arrivals for a run; nil if there is no run or no response.
     private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
         let asked = links.indices.filter { runs[$0] != nil }
         let requests = asked.map { index -> HTTPClient.Request in
@@ -188,10 +188,10 @@ extension ClusterProbes {
     }
 }
 
-/// Frames to be sent over a link within some time, or at once.
+/// A batch of frames to send over a link, spread over a time span or all at once.
 private struct Burst {
     var frames: Int
-    /// Of padding in each.
+    /// The padding in each frame.
     var bytes: Int
     var spanMilliseconds: UInt64
 }

@@ -38,9 +38,9 @@ extension ClusterProbes {
         return isLocal ? [source.name, target.name] : [source.region, target.region]
     }
 
-    /// The regions, or the nodes of them, that links end at and where nobody answers.
+    /// Names the regions, or groups of nodes, at an end of these links where no node listens.
     private func silentEnds(of links: some Sequence<DirectedLink>) -> [String] {
-        // By the places that a link connects, the nodes at its two ends.
+        // The nodes at the two ends, keyed by the places that a link connects.
         var ends: [[String]: [Set<Int>]] = [:]
         for link in links {
             let places = self.places(of: link)

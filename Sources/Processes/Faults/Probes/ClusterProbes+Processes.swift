@@ -80,7 +80,7 @@ extension ClusterProbes {
         )
     }
 
-    /// Why a process is as it was, although a fault came or went.
+    /// Explains why the start or end of a fault did not change a process.
     private func sameAsBefore(_ node: Int, _ others: [Int], _ id: Int) -> String {
         guard self.processes.plan.process(of: node) == .killed else {
             return Measurement.sameAsBefore(others)
@@ -88,7 +88,7 @@ extension ClusterProbes {
         if self.processes.plan.faults(keeping: node, .stopped).contains(id) {
             return "the node is down and will be frozen when it starts"
         }
-        // What heals may have frozen it.
+        // The healed fault may be a freeze of a node that another fault has killed.
         return self.processes.plan.holds(fault: id)
             ? Measurement.sameAsBefore(others) : "the node stays down"
     }

@@ -5,7 +5,7 @@ import Primitives
 import Topology
 
 extension ClusterProbes {
-    /// The regions to which each node says it sends nothing; nil without an answer.
+    /// Returns the replication pauses that each node reports; nil if it does not respond.
     func pausedReplication(of nodes: [Int]) async -> [[String]?] {
         await self.statuses(of: nodes).map { $0?.pausedReplication.sorted() }
     }

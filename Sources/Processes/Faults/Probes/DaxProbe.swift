@@ -47,7 +47,7 @@ import HTTPClient
         return [Probe(names) { await self.measure(areNew: areNew) }]
     }
 
-    /// Asks at the ports, whatever the keeper believes of the processes.
+    /// Sends a request to each node's port, regardless of the process state on record.
     private func look() async -> [Sight] {
         let pids = self.nodes.map(\.pid)
         let results = await self.cluster.http.gather(
@@ -61,7 +61,7 @@ import HTTPClient
         return zip(pids, results).map { Sight(pid: $0, result: $1) }
     }
 
-    /// Holds nodes against the plan, and tells who is the primary once the others agree on one.
+    /// Compares the nodes with the plan, and reports the primary once all nodes agree on one.
     private func measure(areNew: Bool) async -> [Measurement] {
         await self.processes.dax.waitForEnds()
         var problem: String?
@@ -83,7 +83,7 @@ import HTTPClient
             )
         }
         let after = await self.look()
-        // The control plane may have taken some away meanwhile.
+        // The DAX control plane may have removed nodes in the meantime.
         let present = self.nodes.indices.filter { index in
             self.processes.dax.nodes.contains { $0 === self.nodes[index] }
         }

@@ -27,14 +27,14 @@ import Topology
     private enum Permission: String {
         case authorized
         case denied = "not authorized"
-        /// Of a strong table, and denied for too long.
+        /// The replica of an MRSC table was denied for too long to recover.
         case lost = "permanently lost"
     }
 
-    /// Each replica that the fault is about, by the name of its table.
+    /// The permission of each affected replica, by table name.
     private typealias Replicas = [String: Permission]
 
-    /// As the leader of the region's catalog has them; nil without one.
+    /// Returns the permissions that the region's catalog leader reports; nil without a leader.
     private func replicas() async -> Replicas? {
         let statuses = await self.probes.statuses(of: self.probes.listening(in: [self.region]))
         guard

@@ -2,11 +2,11 @@ import CommandKit
 public import Primitives
 import Topology
 
-/// What a probe should see on a pair of links, and whether it did.
+/// The expected result of probing a link in both directions, with its tolerances.
 public struct LinkExpectation: Equatable, Sendable {
     public var forward: LinkSettings
     var backward: LinkSettings
-    /// What the link there was before; nil when loss and bandwidth are not to be measured.
+    /// The forward link's previous settings; nil to skip measuring loss and bandwidth.
     public var former: LinkSettings?
 
     public init(forward: LinkSettings, backward: LinkSettings, former: LinkSettings? = nil) {
@@ -18,10 +18,10 @@ public struct LinkExpectation: Equatable, Sendable {
     public var roundTrip: Nanoseconds { self.forward.latency + self.backward.latency }
     private var jitter: Nanoseconds { self.forward.jitter + self.backward.jitter }
 
-    /// A round trip may be off by 5 % and 2 ms, and by the jitter; what waits for bandwidth or for
-    /// a retransmission may be late by any time, but never early.
+    /// Whether a probe matches, allowing 5% plus 2 ms plus the jitter on the round trip.
     ///
-    /// Between hosts the real distance comes on top, give or take a quarter.
+    /// A bandwidth limit or a retransmission can make a probe arbitrarily late, but never early.
+    /// Between hosts the real latency is added, with a tolerance of 25%.
     public func accepts(_ probe: LinkProbe) -> Bool {
         let fastest = probe.roundTrips.min().map { Nanoseconds.microseconds($0) }
         guard self.acceptsRoundTrips(probe, fastest) else { return false }
@@ -38,11 +38,11 @@ public struct LinkExpectation: Equatable, Sendable {
             else { return false }
         }
         if let throughput = probe.throughput {
-            // The link is full: what came took longer than before.
+            // The link is saturated, so only a longer round trip can show the change.
             if throughput == .nothing {
                 return !former.acceptsRoundTrips(probe, probe.roundTripMedian)
             }
-            // Where there was no limit, a burst came at once.
+            // Without a limit, a burst would have arrived all at once.
             let isOld =
                 former.forward.bandwidth.map { throughput.fits($0, mayBeSlower: false) }
                 ?? ThroughputReading.atOnce.fits(self.forward.bandwidth ?? .max, mayBeSlower: false)
@@ -78,18 +78,18 @@ public struct LinkExpectation: Equatable, Sendable {
 
     private var isCut: Bool { self.forward.isCut || self.backward.isCut }
 
-    /// By one of its round trips, which is nil when none came back.
+    /// Whether a `measured` round trip matches; it is nil if no probe returned.
     private func acceptsRoundTrips(_ probe: LinkProbe, _ measured: Nanoseconds?) -> Bool {
         if self.isCut {
             guard measured == nil, let arrived = probe.arrived else { return false }
             return self.forward.isCut ? arrived == 0 : arrived > 0
         }
         guard let measured else { return self.mayOutlast }
-        // A real network is seldom as fast as at its best.
+        // The real latency varies, so allow it to be 25% lower.
         let real = probe.distance ?? 0
         if measured + .milliseconds(1) < self.roundTrip + real - real / 4 { return false }
         let latest = self.latest(distance: real)
-        // Behind a cut that ends comes first what had to wait: the link is back, and busy.
+        // After a partition heals, queued frames go first and can delay the probes.
         return self.isUnbounded || measured <= latest || self.former?.isCut == true
     }
 
@@ -107,9 +107,9 @@ public struct LinkExpectation: Equatable, Sendable {
         guard let throughput = probe.throughput, throughput != .nothing else {
             return self.mayOutlast
         }
-        // A real line has a limit of its own, and TCP needs round trips to reach it.
+        // A real network has its own limit, and TCP needs several round trips to reach it.
         let mayBeSlower = limit < Self.idleBytesPerSecond || probe.distance != nil
-        // What waited for a lost frame comes all at once.
+        // Frames that queued behind a lost one arrive all at once.
         return self.forward.lossPerMillion > 0 || throughput.fits(limit, mayBeSlower: mayBeSlower)
     }
 
@@ -120,8 +120,9 @@ public struct LinkExpectation: Equatable, Sendable {
 
     // MARK: Bursts
 
-    /// Frames of a burst that show the loss there, now or before, two dozen times; zero when there
-    /// is no change to measure, or when jitter looks like loss.
+    /// The burst length that should show about 24 losses at the higher of the old and new rates.
+    ///
+    /// It is zero if the rate did not change, or if jitter would look like loss.
     public var lossFrames: Int {
         guard let former = self.former, !self.forward.isCut,
             former.lossPerMillion != self.forward.lossPerMillion,
@@ -129,7 +130,7 @@ public struct LinkExpectation: Equatable, Sendable {
         else { return 0 }
         let chance = max(self.forward.lossPerMillion, former.lossPerMillion)
         let frames = min(max(24 * 1_000_000 / Int(chance), Self.lossFramesMin), Self.lossFramesMax)
-        // What waits for room looks lost: half of what passes while they are sent.
+        // Queued frames look lost, so send only half of what the link can carry meanwhile.
         let room = (self.forward.bandwidth ?? .max) / 64
         return Int(min(UInt64(frames), max(room, 1)))
     }
@@ -137,8 +138,8 @@ public struct LinkExpectation: Equatable, Sendable {
     private static let lossFramesMin = 500
     private static let lossFramesMax = 8_000
 
-    /// The size of each of ``bandwidthFrames`` that take a third of a second at the limit, now or
-    /// before; zero when there is no change to measure.
+    /// The frame size at which ``bandwidthFrames`` take a third of a second at the lower of the old
+    /// and new limits; zero if the limit did not change.
     public var bandwidthFrameBytes: Int {
         guard let former = self.former, !self.forward.isCut,
             former.bandwidth != self.forward.bandwidth,
@@ -149,15 +150,14 @@ public struct LinkExpectation: Equatable, Sendable {
 
     public static let bandwidthFrames = 16
 
-    // MARK: Patience
+    // MARK: Timeouts
 
-    /// Nothing is waited for longer: a link that may take its time is told by what does not come.
+    /// The longest wait for a probe; a slower link is verified by the absence of replies.
     public static let patienceMax: Nanoseconds = .seconds(10)
-    /// Bytes a second that two nodes always have to tell each other, about; a link that is narrower
-    /// may never be free.
+    /// The approximate background traffic between two nodes, which can saturate a slower link.
     private static let idleBytesPerSecond: UInt64 = 2_000
 
-    /// Whether probes may still be under way when patience ends.
+    /// Whether probes may still be in flight at the timeout.
     var mayOutlast: Bool {
         let limits = [self.forward.bandwidth, self.backward.bandwidth].compactMap { $0 }
         return self.longestTrip > Self.patienceMax
@@ -168,7 +168,7 @@ public struct LinkExpectation: Equatable, Sendable {
         Self.longest(on: self.forward) + Self.longest(on: self.backward)
     }
 
-    /// What all but one in ten thousand small frames take at most.
+    /// Returns the 99.99th percentile of the delay of a small frame.
     private static func longest(on link: LinkSettings) -> Nanoseconds {
         var losses: UInt64 = 0
         var chance = link.lossPerMillion > 0 ? 1.0 : 0
@@ -179,16 +179,16 @@ public struct LinkExpectation: Equatable, Sendable {
         return link.latency + link.jitter + losses * Link.retransmission(latency: link.latency)
     }
 
-    /// How long a probe has to wait for its answer.
+    /// How long a probe waits for its reply.
     public var timeoutMilliseconds: UInt64 {
-        // What does not come over a cut link need not be waited for as long as what may be lost.
+        // A cut link needs no allowance for retransmissions.
         let longest = self.isCut ? self.roundTrip + self.jitter : self.longestTrip
         let trip = longest + longest / 2
         let congestion: Nanoseconds = .milliseconds(self.isUnbounded ? 1_800 : 300)
         return min(trip + congestion, Self.patienceMax) / 1_000_000
     }
 
-    /// How soon a burst may have arrived, if a frame of it was lost.
+    /// How long to wait before polling for a burst, allowing one retransmission on a lossy link.
     var burstDelay: Nanoseconds {
         let latency = self.forward.latency
         let isLossy = self.forward.lossPerMillion > 0
@@ -196,7 +196,7 @@ public struct LinkExpectation: Equatable, Sendable {
         return min(latency + self.forward.jitter + lossy, Self.patienceMax)
     }
 
-    /// How long the last frame of a burst may take beyond its sending.
+    /// How long the last frame of a burst may take to arrive after it is sent.
     public var burstPatience: Nanoseconds {
         var delay = Self.longest(on: self.forward)
         if let limit = self.forward.bandwidth {

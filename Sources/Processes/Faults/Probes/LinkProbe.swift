@@ -2,22 +2,22 @@ import CommandKit
 import ControlAPI
 public import Primitives
 
-/// What was measured on the way from one node to another: round trips by the sender, from
-/// `POST /_atoll/probe`, and what arrived by the receiver, from `GET /_atoll/arrivals`.
+/// The measurements of one directed link: round trips from the sender's `POST /_atoll/probe`, and
+/// arrivals from the receiver's `GET /_atoll/arrivals`.
 public struct LinkProbe: Equatable, Sendable {
-    /// Microseconds, one a probe that came back.
+    /// The round trip of each probe that returned, in microseconds.
     public var roundTrips: [UInt64]
     public var lost: Int
-    /// Probes that the receiver counted, which tells a cut there from one back; nil when it did not
-    /// say.
+    /// The number of probes that the receiver counted, which shows the direction of a cut; nil if
+    /// it did not respond.
     public var arrived: Int?
-    /// Nil when no burst was sent to find out.
+    /// The measured loss; nil if no burst was sent for it.
     public var losses: LossReading?
-    /// Nil when no burst was sent to find out.
+    /// The measured throughput; nil if no burst was sent for it.
     public var throughput: ThroughputReading?
-    /// How long was waited for what may take longer still; nil when it should have come.
+    /// The timeout, if the link may be slower than it; nil if replies should have arrived.
     public var patience: Nanoseconds?
-    /// The part of a round trip that the real network takes; nil within a machine.
+    /// The real network's share of a round trip; nil on a single machine.
     public var distance: Nanoseconds?
 
     public init(roundTrips: [UInt64], lost: Int, arrived: Int?) {
@@ -31,7 +31,7 @@ public struct LinkProbe: Equatable, Sendable {
         self.distance = response.distanceUs.map { .microseconds(min($0, 1 << 32)) }
     }
 
-    /// The middle one, nanoseconds; nil when none came back.
+    /// The median round trip; nil if no probe returned.
     public var roundTripMedian: Nanoseconds? {
         guard !self.roundTrips.isEmpty else { return nil }
         return .microseconds(self.roundTrips.sorted()[self.roundTrips.count / 2])
@@ -50,7 +50,7 @@ public struct LinkProbe: Equatable, Sendable {
         }
         var parts = ["round trip \(Figures.milliseconds(median))"]
         if let real = self.distance { parts[0] += " (\(Figures.milliseconds(real)) real)" }
-        // What is late where all is late is not lost.
+        // On a link slower than the timeout, a missing reply is delayed rather than lost.
         if self.lost > 0 {
             parts[0] += ", \(self.lost) \(self.patience == nil ? "lost" : "delayed")"
         }
@@ -60,8 +60,8 @@ public struct LinkProbe: Equatable, Sendable {
     }
 }
 
-/// How often frames of a burst were lost, among the times that they were sent, as far as it can be
-/// told.
+/// The number of lost transmissions in a burst, among the transmissions whose outcome the receiver
+/// could determine.
 public struct LossReading: Equatable, Sendable {
     public var lost: Int
     public var among: Int
@@ -77,8 +77,8 @@ public struct LossReading: Equatable, Sendable {
         return "loss \(perThousand / 10).\(perThousand % 10) % (\(self.lost) of \(self.among))"
     }
 
-    /// Whether chance explains the reading: within four standard deviations of what is expected,
-    /// and one for a process that had to wait.
+    /// Whether the losses are within four standard deviations of the expected count, plus one for a
+    /// descheduled process.
     func fits(perMillion: UInt32) -> Bool {
         guard self.among > 0 else { return false }
         let chance = Double(perMillion) / 1_000_000
@@ -88,12 +88,12 @@ public struct LossReading: Equatable, Sendable {
     }
 }
 
-/// How fast a burst came through.
+/// The measured throughput of a burst.
 public enum ThroughputReading: Equatable, Sendable {
     case bytesPerSecond(UInt64)
-    /// Faster than can be told.
+    /// The burst arrived too fast to measure.
     case atOnce
-    /// Less than two of its frames arrived in time.
+    /// Fewer than two frames arrived in time.
     case nothing
 
     public var text: String {
@@ -104,20 +104,20 @@ public enum ThroughputReading: Equatable, Sendable {
         }
     }
 
-    /// A burst may pass a little faster than the link says, by when its first frame was noticed;
-    /// slower by what shares the link, or, on a fast one, by the machine.
+    /// Whether the reading matches a limit, allowing for a late timestamp on the first frame and
+    /// for slowdowns from other traffic or, on a fast link, from the machine.
     func fits(_ limit: UInt64, mayBeSlower: Bool) -> Bool {
         switch self {
         case .nothing: false
         case .atOnce: limit > Self.machineBytesPerSecond
         case .bytesPerSecond(let rate):
-            // Not reckoned by the limit, which may be any number.
+            // Scale the rate instead of the limit, which could overflow.
             rate - rate / 6 <= limit
                 && (rate >= limit / 2 || mayBeSlower || limit > Self.machineBytesPerSecond)
         }
     }
 
-    /// Whether a former limit is gone.
+    /// Whether the reading shows that a former limit is gone.
     func exceeds(_ limit: UInt64) -> Bool {
         switch self {
         case .nothing: false
@@ -127,6 +127,6 @@ public enum ThroughputReading: Equatable, Sendable {
         }
     }
 
-    /// Beyond this a busy machine may be what limits.
+    /// The rate above which a busy machine may be the bottleneck.
     private static let machineBytesPerSecond: UInt64 = 20_000_000
 }

@@ -432,7 +432,7 @@ public import Topology
         }
     }
 
-    // MARK: Changes of the cluster
+    // MARK: Membership changes
 
     /// The faults whose occurrence has nothing left in the plan.
     private var emptied: [ActiveFault] {

@@ -7,26 +7,26 @@ import Primitives
 import Telemetry
 import Topology
 
-/// Takes requests to change the cluster, and lets one change be under way at a time.
+/// Accepts requests to change the cluster, and allows one change in progress at a time.
 @MainLoop final class ChangeDesk {
     private let editor: MembershipEditor
     private var telemetry: Telemetry { self.editor.telemetry }
     private var processes: Processes { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
-    /// The latest ones, the oldest first: who follows one may look only when the next has begun.
+    /// Recent changes, oldest first: a client may poll for one after the next has begun.
     private var changes: [ClusterChange] = []
-    /// Under way, or the last one.
+    /// The change in progress, or else the last one.
     private var change: ClusterChange? { self.changes.last }
 
     private var heldUntil: UInt64 = 0
 
     private static let keptMax = 16
-    /// An upgrade asks for its next step at once, unless its command was ended.
+    /// How long an upgrade blocks changes after a step, in case its command was interrupted.
     private static let holding: Nanoseconds = .seconds(3)
 
     init(of editor: MembershipEditor) { self.editor = editor }
 
-    /// Nil if nothing has been changed since the start.
+    /// The status of the latest change; nil if there has been none since startup.
     var latest: ChangeStatus? { self.change?.status }
 
     /// Returns the change with an ID, or else the latest.
@@ -36,13 +36,13 @@ import Topology
         throw APIError(404, "unknown change \(id): the cluster may have restarted since it began")
     }
 
-    /// The title of the change that is under way.
+    /// The title of the change in progress.
     var underWay: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
 
-    /// Begins no change between two steps of an upgrade.
+    /// Blocks or unblocks changes between two steps of an upgrade.
     func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holding : 0 }
 
-    /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
+    /// Returns a request's plan, and starts it unless it is a dry run or is rejected.
     func submit(_ spec: ChangeSpec, isTrial: Bool) async throws(APIError) -> ChangePlan {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             throw APIError(
@@ -59,7 +59,7 @@ import Topology
             let trial = await ChangeTrial(request, in: self.telemetry)
             plan = trial.report
             if !isTrial {
-                // Before any refusal, which may not hold any more once that is over.
+                // Report a running change first: the refusals may not apply once it has finished.
                 if !trial.plan.differences.isEmpty { try self.checkIsFree(for: request) }
                 if trial.plan.refusals.isEmpty { try await self.begin(request, trial) }
             }
@@ -71,7 +71,7 @@ import Topology
         throw APIError(409, refusal.reason, details: plan)
     }
 
-    /// A change that is under way takes in only what frees it, or calls a newcomer back.
+    /// Rejects a concurrent request, unless the change is blocked or it removes a joining node.
     private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
         guard self.cluster.loop.now >= self.heldUntil else {
             throw ClusterError(
@@ -93,7 +93,7 @@ import Topology
 
     private func begin(_ request: ChangeRequest, _ trial: ChangeTrial) async throws(ClusterError) {
         guard !trial.plan.differences.isEmpty else {
-            // It may be another file all the same, or lie elsewhere.
+            // The file's text or path may differ even though the plan is empty.
             guard request.file != nil else { return }
             return try await self.editor.adopt(trial.plan.charter, file: request.file)
         }
@@ -122,9 +122,9 @@ import Topology
         MainLoop.start { await change.run() }
     }
 
-    // MARK: At a start
+    // MARK: Startup
 
-    /// Goes on with what the charter says is under way, and begins what was edited of nodes.
+    /// Resumes the change that the charter records, and applies node edits in the topology file.
     func resume() async {
         await self.cluster.changeTurn.enter()
         defer { self.cluster.changeTurn.leave() }

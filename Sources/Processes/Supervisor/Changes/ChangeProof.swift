@@ -7,17 +7,17 @@ import Primitives
 import Telemetry
 import Topology
 
-/// Measures that a cluster is what a change has made it, and that nothing was lost on the way.
+/// Verifies that a membership change reached its target state without losing data.
 @MainLoop struct ChangeProof {
     let faults: FaultController
     private var telemetry: Telemetry { self.faults.telemetry }
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
-    /// What is written while the regions are compared may take so long to arrive.
+    /// How long writes made during the comparison may take to replicate.
     private static let patience: Nanoseconds = .seconds(20)
 
-    /// Of the regions in which replicas have moved: all lie and are led where the ring wants.
+    /// Checks that a rebalanced region's replicas and leaders are where the hash ring places them.
     func balance(_ account: RingAccount) -> [Measurement] {
         let report = account.last
         let nodes = self.processes.members.filter { $0.region == account.region }
@@ -47,7 +47,7 @@ import Topology
         ]
     }
 
-    /// Every copy is whole, and the regions hold the same.
+    /// Checks that every replica is in sync and that all regions have the same data.
     func data() async -> [Measurement] {
         let left = await self.telemetry.copies.leftovers(withLate: true, self.cluster.renewal)
         let absent = self.processes.members.filter { !$0.answers }.map {

@@ -10,7 +10,7 @@ enum ChangeRequest {
     case remove(node: String, isReplaced: Bool)
     case file(Topology, text: [UInt8], TopologyPlan.NodeScope, givesReplicas: Bool)
 
-    /// What the cluster was started with goes over what a file says.
+    /// Validates a spec; the options of `atoll up` override the settings of a topology file.
     init(_ spec: ChangeSpec, _ options: SupervisorOptions) throws(ClusterError) {
         func text(_ value: String?, _ name: String) throws(ClusterError) -> String {
             guard let text = value else {
@@ -94,7 +94,7 @@ enum ChangeRequest {
 }
 
 extension Holdings {
-    /// Of the regions that answer.
+    /// Collects the tables of the regions that respond.
     fileprivate init(_ census: ChangeCensus) {
         var tables: [String: [String: [String]]] = [:]
         for account in census.accounts where account.isPresent {

@@ -1,10 +1,10 @@
-/// What one look at a change found: it is over when there is nothing.
+/// The result of one reconciliation pass over a membership change.
 struct ChangeRound {
-    /// What is under way, and gets on by itself.
+    /// Steps in progress that need no intervention.
     var progress: [String] = []
-    /// What it waits for that somebody has to mend, each with how.
+    /// Problems that the user must fix, each with its remedy.
     var obstacles: [String] = []
-    /// What was given up for good.
+    /// Steps that failed permanently.
     var failures: [String] = []
 
     var isOver: Bool { self.progress.isEmpty && self.obstacles.isEmpty }

@@ -5,17 +5,17 @@ import ControlAPI
 import Telemetry
 import Topology
 
-/// A plan, held against the cluster as it is now: what would move, and what stands in the way.
+/// A dry run of a plan against the live cluster, which finds the replica moves and the obstacles.
 @MainLoop struct ChangeTrial {
     private(set) var plan: TopologyPlan
-    /// Of the regions whose nodes change.
+    /// The expected moves in each region whose nodes change.
     private(set) var accounts: [RingAccount] = []
     private let telemetry: Telemetry
     private var processes: Processes { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
     private let file: Topology
 
-    /// The caller holds the turnstile of the faults, so that the charter stays as it is.
+    /// Runs the checks; the caller holds `changeTurn`, so that the charter cannot change.
     init(_ request: ChangeRequest, in telemetry: Telemetry) async {
         await telemetry.changes.look()
         self.telemetry = telemetry
@@ -57,7 +57,7 @@ import Topology
             self.accounts.append(account)
             let nodes = self.voters(of: region, report)
             let silent = nodes.filter { report.answers[$0.index] == nil }.map(\.name)
-            // An election passes; without a majority nothing would ever move.
+            // An election ends by itself, but without a majority no replica could move.
             guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
             self.refuse(
                 "cannot rebalance \(region): its catalog has no leader without "
@@ -67,7 +67,7 @@ import Topology
         }
     }
 
-    /// Those of a region's catalog; when nobody can say, all who may be.
+    /// Returns the catalog's voters or, if they are unknown, all nodes that may be voters.
     private func voters(of region: String, _ report: RingReport) -> [NodeProcess] {
         let nodes = self.processes.members.filter { $0.region == region }
         let known = nodes.filter { report.member($0.index)?.votes == true }

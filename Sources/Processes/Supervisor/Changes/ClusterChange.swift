@@ -9,19 +9,18 @@ import Primitives
 import Telemetry
 import Topology
 
-/// One change of a cluster: goes on until nothing in the charter joins or leaves any more, and then
-/// proves the outcome.
+/// Reconciles a membership change until nothing is joining or leaving, and then verifies it.
 ///
-/// What is left to do is found anew in every round, from the charter and from what the nodes say.
-/// So nothing here has to outlive the process: only the figures begin again with the next one.
+/// Each pass derives the remaining work from the charter and the nodes' reports. A restarted
+/// supervisor can therefore resume the change, and loses only the progress counters.
 @MainLoop final class ClusterChange {
     enum State: String {
         case underWay, proving
-        /// And all was measured to be as it should.
+        /// The change finished and passed verification.
         case done
-        /// It is done, and not everything could be shown.
+        /// The change finished, but part of the verification failed.
         case unproved
-        /// A part of it was given up.
+        /// Part of the change was abandoned.
         case failed
     }
 
@@ -33,24 +32,24 @@ import Topology
     private var telemetry: Telemetry { self.editor.telemetry }
     private var processes: Processes { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
-    /// The cluster before it.
+    /// The topology before the change.
     private let former: Topology
     private var accounts: [RingAccount] = []
-    /// It was begun by an earlier process, whose figures are lost.
+    /// Whether an earlier supervisor began the change, so that its counters are incomplete.
     private let isResumed: Bool
     private var round = ChangeRound()
-    /// Those of the last round that have lasted.
+    /// The obstacles of the last pass that have outlasted `obstaclePatience`.
     private var obstacles: [String] = []
     private var obstaclesSince: [String: UInt64] = [:]
     private var failures: [String] = []
-    /// Nodes that were to join, and that a later request has taken away.
+    /// Joining nodes that a later request removed.
     var calledBack: [String] = []
     private var proof: [Measurement] = []
-    /// Nodes or regions came or went.
+    /// Whether nodes or regions joined or left.
     private var movesData = false
     private let beganAt: UInt64
     private var endedAt: UInt64?
-    /// The nodes of the regions in which replicas moved, as they were at the end.
+    /// The final state of the nodes in the rebalanced regions.
     private var lastNodes: [ChangeStatus.Node]?
 
     private static let intervalMilliseconds: UInt64 = 100
@@ -66,10 +65,10 @@ import Topology
     }
 
     var isOver: Bool { self.state != .underWay && self.state != .proving }
-    /// It waits for something that will not pass by itself, or has long stood still.
+    /// Whether the change has stalled or needs the user's intervention.
     var isBlocked: Bool { self.state == .underWay && !self.obstacles.isEmpty }
 
-    /// Counts what moves in further regions, too; where it counts already it goes on.
+    /// Tracks moves in more regions; a region that is already tracked keeps its counters.
     func add(_ accounts: [RingAccount], title: String? = nil) {
         self.accounts += accounts.filter { new in
             !self.accounts.contains { $0.region == new.region }
@@ -97,7 +96,7 @@ import Topology
         }
     }
 
-    /// Tells of those that have lasted; an election passes by itself, and is nobody's business.
+    /// Logs the obstacles that persist, and ignores transient ones such as an election.
     private func note(_ obstacles: [String]) {
         let now = self.cluster.loop.now
         let since = obstacles.map { self.obstaclesSince[$0] ?? now }
@@ -146,7 +145,7 @@ import Topology
         await self.processes.remark("note", text)
     }
 
-    // MARK: Telling
+    // MARK: Status
 
     var status: ChangeStatus {
         ChangeStatus {

@@ -6,7 +6,7 @@ import Telemetry
 import Timeline
 import Topology
 
-/// Changes the membership of a running cluster, and makes every component follow.
+/// Changes the membership of a running cluster, and updates every component.
 @MainLoop struct MembershipEditor {
     let faults: FaultController
     let timeline: Timeline
@@ -28,7 +28,7 @@ import Topology
         let ports = try ClusterPorts.checked(topology, offset: self.cluster.options.portOffset)
         try self.cluster.store.prepareFiles()
         do throws(FileError) {
-            // A former node of the name may have left its data.
+            // A removed node of the same name may have left its data.
             for node in topology.nodes.dropFirst(self.processes.nodes.count) {
                 try self.cluster.directory.discard(self.cluster.directory.nodeDirectory(node.name))
             }
@@ -73,7 +73,7 @@ import Topology
         for node in nodes { await node.kill() }
         try await self.adopt(charter)
         self.processes.briefing.portsFreedAt = self.cluster.revision
-        // What is left is deleted at the next start.
+        // The next start deletes any directory that this fails to delete.
         for folder in folders { try? self.cluster.directory.discard(folder) }
     }
 

@@ -5,25 +5,26 @@ import FaultModel
 import Faults
 import Primitives
 
-/// Starts the nodes that join, and starts them again when they end: unlike others, whose death may
-/// be what somebody wants to see, they hold up a change.
+/// Starts joining nodes, and restarts them if they exit.
+///
+/// Other nodes stay down for the user to observe, but a dead joining node would block the change.
 @MainLoop final class Newcomers {
     private let faults: FaultController
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
-    /// By id.
+    /// The number of starts, by node ID.
     private var starts: [Int: Int] = [:]
     private var silentSince: [Int: UInt64] = [:]
 
     private static let startsMax = 4
-    /// For so long a fault may keep one away, or it may hang.
+    /// How long a joining node may be unreachable, because of a fault or a hang.
     static let patience: Nanoseconds = .seconds(30)
 
     init(of faults: FaultController) { self.faults = faults }
 
-    /// Sees to it that a node runs.
+    /// Keeps a joining node running.
     ///
-    /// - Returns: why it is given up; nil while there is hope.
+    /// - Returns: the reason to abandon the node, or nil to keep waiting.
     func keep(_ node: NodeProcess, isHeard: Bool) async -> String? {
         let now = self.cluster.loop.now
         self.silentSince[node.index] = isHeard ? nil : self.silentSince[node.index] ?? now
@@ -42,7 +43,7 @@ import Primitives
             return nil
         }
         self.starts[node.index, default: 0] += 1
-        // What went wrong shows in the next round.
+        // The next pass detects a failed start.
         try? await self.faults.starter.startAgain([node.index], untilReady: false)
         self.silentSince[node.index] = nil
         return nil

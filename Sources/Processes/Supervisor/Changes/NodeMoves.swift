@@ -7,28 +7,28 @@ import Placement
 import Primitives
 import Topology
 
-/// Takes the nodes that join or leave a region to the end of their way.
+/// Drives the nodes that join or leave a region to completion.
 ///
-/// Replicas are moved by the region's catalog. This only starts and ends processes when it is time,
-/// and enters that in the charter.
+/// The region's catalog moves the replicas. This type only starts and stops processes at the right
+/// time, and records that in the charter.
 @MainLoop final class NodeMoves {
     private let editor: MembershipEditor
     private var processes: Processes { self.editor.processes }
     private var cluster: ClusterContext { self.editor.cluster }
     private let newcomers: Newcomers
     private let standstill: Standstill
-    /// By id, when no group was first seen to count on a node.
+    /// When each node was first seen to be drained, by node ID.
     private var drainedAt: [Int: UInt64] = [:]
-    /// By region, since when only the leaders are not where they should be.
+    /// Since when each region has had only its leaders left to rebalance.
     private var restsSince: [String: UInt64] = [:]
-    /// And since when not all of its nodes hear each other.
+    /// Since when some nodes of each region have been unable to reach each other.
     private var cutSince: [String: UInt64] = [:]
 
-    /// A node that is cut off never learns that it may stop.
+    /// How long to wait for a drained node's `mayStop`, which an isolated node never reports.
     private static let stopPatience: Nanoseconds = .seconds(5)
-    /// Leaders return to a node that has been up for five seconds.
+    /// The timeout for rebalancing leaders, which return to a node after five seconds of uptime.
     private static let leaderPatience: Nanoseconds = .seconds(30)
-    /// A node that is not heard for longer is cut off, and no leader will return to it.
+    /// How long a node may be unreachable before the change stops waiting for leaders to return.
     private static let stallPatience: Nanoseconds = .seconds(3)
 
     init(of editor: MembershipEditor, _ newcomers: Newcomers, _ standstill: Standstill) {
@@ -37,7 +37,7 @@ import Topology
         self.standstill = standstill
     }
 
-    /// `report` was asked for while the charter had `version`.
+    /// Runs one pass for a region; `version` is the charter's version when `report` was requested.
     func step(
         _ account: RingAccount,
         _ report: RingReport,
@@ -52,7 +52,7 @@ import Topology
         var settled: [String] = []
         for node in joining {
             let phase = report.member(node.index)?.phase
-            // Without a leader of the catalog nobody is let in, which is not the newcomer's fault.
+            // No node can join without a catalog leader, so that wait does not count against it.
             let isHeard =
                 report.answers[node.index] != nil && (phase != "joining" || !report.hasLeader)
             if let reason = await self.newcomers.keep(node, isHeard: isHeard) {
@@ -71,7 +71,7 @@ import Topology
                 for name in settled { charter.set(name, .member) }
             }
         }
-        // Until the new ones are there, the old ones are the way back.
+        // Leaving nodes stay until the new ones have joined, so that a rollback is possible.
         if joining.isEmpty, isCurrent,
             let node = leaving.first(where: { self.mayStop($0, report) })
         {
@@ -98,7 +98,7 @@ import Topology
     private func dismiss(_ node: NodeProcess, version: UInt64) async throws(ClusterError) {
         let name = node.name
         if node.answers {
-            // What it has not answered by then, it never will.
+            // A request that is still in flight after the drain would never complete.
             _ = await GatewayDrain(node: name, processes: self.processes).begin(
                 forMilliseconds: 10_000
             )
@@ -126,9 +126,9 @@ import Topology
         )
         let nodes = self.processes.members.filter { $0.region == region }
         let awaited = report.awaited
-        // One that hangs does not answer here; one that is cut off does, and not to the others.
+        // A hung node does not respond here; an isolated one does, but not to its peers.
         let silent = nodes.filter { report.answers[$0.index] == nil || awaited.contains($0.name) }
-        // A newcomer is started again, or given up, without anybody's help.
+        // `Newcomers` restarts or abandons a joining node without the user's help.
         let absent = silent.filter { self.cluster.standing(of: $0) != .joining }
         if !report.hasLeader, !absent.isEmpty {
             round.obstacles.append(

@@ -6,10 +6,10 @@ import JSON
 import Telemetry
 import Topology
 
-/// Takes the regions that join or leave to the end of their way.
+/// Drives the regions that join or leave to completion.
 ///
-/// Replicas of tables come and go by UpdateTable, as for any client: so a region that leaves hands
-/// over all that was written to it.
+/// It adds and removes table replicas through UpdateTable, like any client, so a leaving region
+/// first replicates all of its writes.
 @MainLoop struct RegionMoves {
     let editor: MembershipEditor
     private var faults: FaultController { self.editor.faults }
@@ -31,7 +31,7 @@ import Topology
         }
     }
 
-    /// Only whole tables are counted, so a large one looks the same as one that is stuck.
+    /// Reports a stall; progress counts whole tables, so a large table also looks stalled.
     private func watch(_ region: String, _ done: String, left: Int, into round: inout ChangeRound) {
         guard self.standstill.hasLasted("\(region) \(done)", at: [UInt64(left)]) else { return }
         let span = Figures.duration(Standstill.patience)
@@ -55,7 +55,7 @@ import Topology
             guard let reason = await self.newcomers.keep(node, isHeard: node.condition == .ready)
             else { continue }
             round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
-            // It may have been given tables by hand meanwhile.
+            // A user may have created tables there in the meantime.
             await self.telemetry.changes.look()
             guard self.telemetry.changes.census.tableNames(in: region).isEmpty else {
                 return try await self.editor.amendCharter { $0.settle(region) }
@@ -134,7 +134,7 @@ import Topology
                 continue
             }
             guard await self.questions.replica(of: table, in: region, by: heir) == "ACTIVE",
-                // It may have been put back into the file while these questions were asked.
+                // The user may have restored the region in the file during these requests.
                 self.cluster.charter.regions.contains(where: {
                     $0.name == region && $0.standing == .leaving
                 }),
@@ -144,7 +144,7 @@ import Topology
         }
     }
 
-    /// The tables that a region has, or that others count it in for.
+    /// Returns the tables that a region has, or in which others list it as a replica or voter.
     private func tables(binding region: String) async -> [String] {
         await self.telemetry.changes.look()
         let tables = self.telemetry.changes.census.accounts.flatMap { account in
@@ -157,7 +157,7 @@ import Topology
 
     private func dismiss(_ region: String) async throws(ClusterError) {
         guard let rank = self.cluster.charter.rank(of: region) else { return }
-        // Nobody must make a table there between the last look and its end.
+        // No client may create a table between the last check and the removal.
         await self.processes.closeEndpoint(of: region)
         if await self.tables(binding: region).isEmpty {
             try await self.editor.dismiss(self.processes.members.filter { $0.region == region }) {
@@ -171,7 +171,7 @@ import Topology
         await self.faults.settings.sendAll(toNodes: [], endpoints: [rank])
     }
 
-    /// A region that stays, answers, and has all of a table.
+    /// Returns a remaining, reachable region that has a complete replica of a table.
     private func holder(of table: String, besides region: String, among: [String]? = nil) -> String?
     {
         self.cluster.charter.regions.first { other in

@@ -2,18 +2,18 @@ import ControlAPI
 import Placement
 import Topology
 
-/// What has moved in a region since a change began, beside what had to.
+/// Tracks a region's actual and expected replica moves since a change began.
 struct RingAccount {
     let region: String
     private let first: RingReport
     private(set) var last: RingReport
-    /// The ring that the replicas lay by when it began.
+    /// The hash ring before the change.
     private let ring: HashRing
     private(set) var expected: RingChange
-    /// By process, since each counts from its own start.
+    /// Bytes received, by process ID, because each process counts from its own start.
     private var received: [Int32: UInt64] = [:]
 
-    /// `report` has the groups, and `charter` is that of before the change.
+    /// Starts tracking; `report` must include the groups, and `charter` must predate the change.
     init(_ region: String, _ report: RingReport, _ charter: Charter) {
         self.region = region
         self.first = report
@@ -27,7 +27,7 @@ struct RingAccount {
         )
     }
 
-    /// The region is to have the nodes that stay in this charter.
+    /// Computes the expected moves for the nodes that remain in this charter.
     mutating func aim(at charter: Charter) {
         let members = charter.ringMembers(of: self.region, [.joining, .member])
         guard !members.isEmpty else { return }
@@ -51,7 +51,7 @@ struct RingAccount {
 
     var moved: Int { max(0, self.last.movesDone - self.first.movesDone) }
 
-    /// What filled the new replicas; a process that was killed may have had some more.
+    /// The bytes copied to new replicas; this is a lower bound if a process was killed.
     var bytes: UInt64 {
         let before = Self.received(self.first)
         return self.received.reduce(0) { $0 + $1.value - min($1.value, before[$1.key] ?? 0) }

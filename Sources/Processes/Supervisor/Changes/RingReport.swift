@@ -5,11 +5,11 @@ import HTTPClient
 import Placement
 import Primitives
 
-/// What the nodes of one region say of its ring .
+/// The state of a region's hash ring, as its nodes report it.
 struct RingReport {
-    /// What each node that answered said of itself, by id.
+    /// The response of each node that responded, by node ID.
     let answers: [Int: NodeAPI.Ring]
-    /// The answer with the latest catalog.
+    /// The response with the newest catalog version.
     private let latest: NodeAPI.Ring?
 
     init(_ answers: [Int: NodeAPI.Ring]) {
@@ -19,29 +19,29 @@ struct RingReport {
 
     var isHeard: Bool { self.latest != nil }
 
-    /// Whether the catalog goes by this version of the charter: else it tells of the past.
+    /// Whether the catalog has adopted this charter version; if not, the report is stale.
     func hasAdopted(_ version: UInt64) -> Bool {
         self.latest.map { $0.adoptedVersion >= version } ?? false
     }
 
-    /// Every replica is where the ring wants it.
+    /// Whether every replica is where the ring places it.
     var isAtRest: Bool { self.latest?.atRest == true }
     var movesDone: Int { Int(clamping: self.latest?.movesDone ?? 0) }
     var movesUndone: Int { Int(clamping: self.latest?.movesUndone ?? 0) }
     var movesLeft: Int { self.latest?.movesLeft ?? 0 }
 
-    /// The nodes that moves wait for, and that the catalog's leader does not hear.
+    /// The nodes that block moves because the catalog's leader cannot reach them.
     var awaited: [String] { self.answers.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
 
     var hasLeader: Bool { self.answers.values.contains(where: \.leadsCatalog) }
 
-    /// Whether all that answer are heard by all others.
+    /// Whether every responding node is reachable from all of its peers.
     var isConnected: Bool { self.answers.values.allSatisfy(\.heardByAll) }
 
-    /// How many partitions a node leads; nil when it does not say.
+    /// Returns how many partitions a node leads; nil if it did not respond.
     func leads(of id: Int) -> Int? { self.answers[id]?.leads }
 
-    /// Partitions that are led by another node than the one that should, or by none.
+    /// The number of partitions that have no leader, or one other than the preferred node.
     var misled: Int {
         let usurped = self.answers.values.reduce(0) { $0 + $1.leadsForOthers }
         let lacking = (self.latest?.members ?? []).reduce(0) { sum, member in
@@ -53,7 +53,7 @@ struct RingReport {
 
     func member(_ id: Int) -> NodeAPI.Ring.Member? { self.latest?.members.first { $0.id == id } }
 
-    /// Empty unless they were asked for.
+    /// The placement of each group; empty unless requested with `withGroups`.
     var groups: [PlacedGroup] {
         (self.latest?.groups ?? []).map { group in
             PlacedGroup(token: group.token, nodes: group.nodes.map { NodeID($0) })
@@ -62,7 +62,7 @@ struct RingReport {
 }
 
 extension RingReport {
-    /// Asks the nodes of a region that run.
+    /// Polls the running nodes of a region.
     @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
         let nodes = processes.nodes.filter { $0.region == region && $0.answers }
         let (route, body) = (

@@ -4,9 +4,9 @@ import EventLoop
 import Primitives
 import Topology
 
-/// Notices the parts of a change that do not get on, whatever the cause.
+/// Detects the parts of a change that make no progress, whatever the cause.
 ///
-/// They may only be slow, so nothing is given up for it: it is told, and lets a further change in.
+/// A part may only be slow, so a stall aborts nothing: it is reported and admits another change.
 @MainLoop final class Standstill {
     private struct Sight {
         var marks: [UInt64]
@@ -20,7 +20,7 @@ import Topology
 
     init(of cluster: ClusterContext) { self.cluster = cluster }
 
-    /// Whether the figures that tell how far a part is, and the charter, have long been the same.
+    /// Whether a part's counters and the charter have been unchanged for longer than the timeout.
     func hasLasted(_ part: String, at figures: [UInt64]) -> Bool {
         let now = self.cluster.loop.now
         let marks: [UInt64] = figures + [self.cluster.charter.version]

@@ -18,18 +18,18 @@ import Tracing
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
-    /// A pair of regions and what a probe between them measured.
+    /// The configured and the measured round trip between two regions.
     struct RoundTrip {
         var from: String
         var to: String
         var asked: Nanoseconds
         var measured: Nanoseconds?
-        /// Of the real network, between hosts.
+        /// The real network's share of the round trip between hosts.
         var distance: Nanoseconds?
         var isAsAsked: Bool
     }
 
-    /// Who can come in, unless that is this machine alone and nobody is asked for anything.
+    /// Prints who can connect, unless the cluster is on loopback with security off.
     private func tellOfDoors() {
         let security = self.cluster.topology.security
         if !security.isOff { self.cluster.say("  security: \(security.text)") }
@@ -56,7 +56,7 @@ import Tracing
         )
     }
 
-    /// The file of who has signed the endpoints' certificate, if the cluster has it.
+    /// The quoted path of the CA certificate for the endpoints, if the cluster has it.
     private var authority: String? {
         let path = self.cluster.directory.certificates + "/ca.pem"
         return self.cluster.topology.security.tls != .off && Files.exists(path)
@@ -147,13 +147,13 @@ import Tracing
         )
     }
 
-    /// What ends this cluster.
+    /// The command or key that stops this cluster.
     private var end: String {
         self.cluster.options.start.isDetached
             ? "atoll down" + ClusterDirectory.choice(of: self.cluster.options.cluster) : "Ctrl-C"
     }
 
-    /// Which tables regions without any can be given, and how.
+    /// Prints how to add a table replica to each new, empty region.
     private func tellOfNewRegions() async {
         let served = self.cluster.charter.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
         let joining = self.cluster.options.admission.joining.filter { !served.contains($0) }
@@ -162,7 +162,7 @@ import Tracing
         let regions = self.cluster.regionNames.filter {
             !self.cluster.options.admission.joining.contains($0)
         }
-        // A strong table takes no new replica.
+        // An MRSC table cannot gain a replica.
         let strong = Set(self.telemetry.changes.census.strongTables.map(\.name))
         let donor = regions.lazy.map { region in
             (
@@ -213,8 +213,9 @@ import Tracing
         return members.first { self.processes.nodes[$0].answers } ?? members[0]
     }
 
-    /// Probes every pair of regions at once, from the first node of one to the first of the other,
-    /// again while the streams between them are still being connected.
+    /// Probes all pairs of regions concurrently, between the first running node of each.
+    ///
+    /// It retries for up to two seconds, because the nodes may still be connecting.
     private func measureRoundTrips() async -> [RoundTrip] {
         var pairs: [(from: Int, to: Int)] = []
         let ranks = self.cluster.topology.presentRanks
@@ -253,7 +254,7 @@ import Tracing
     private func roundTripText(_ trips: [RoundTrip]) -> String {
         let wrong = trips.filter { !$0.isAsAsked }
         guard trips.count <= 10 else {
-            // Too many for a start-up; `atoll topology show` lists what is asked.
+            // Too many pairs to list; `atoll topology show` has the configured values.
             let list = wrong.map { "\n  " + self.cluster.style.red("✗ ") + self.text($0) }
             return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
                 + "as configured" + list.joined()

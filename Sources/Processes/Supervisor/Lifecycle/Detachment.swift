@@ -29,7 +29,7 @@ enum Detachment {
         let text = (try? Files.read(directory.supervisorLog)) ?? []
         let output = String(decoding: text, as: UTF8.self)
         guard let state else {
-            // On a full disk it could not even say why.
+            // A full disk prevents the child from logging its error.
             if output.isEmpty, !Files.write([0x0A], to: log) {
                 let path = directory.supervisorLog
                 throw ClusterError(FileError("write", path))
@@ -46,14 +46,14 @@ enum Detachment {
         return ExitCode.done
     }
 
-    /// The state of the started supervisor once it is ready, or nil when it ended before.
+    /// Returns the new supervisor's state once it is ready, or nil if it exits first.
     @MainLoop private static func wait(
         for command: ChildProcess.Command,
         _ directory: ClusterDirectory,
         _ loop: EventLoop
     ) async -> ClusterState? {
-        // Who interrupts a start wants no cluster, and would not learn that there is one: signals
-        // are listened for before there is.
+        // An interrupted start must not leave a cluster running unnoticed, so the signal handlers
+        // are installed before the spawn.
         var isWanted = true
         var child: ChildProcess?
         for number in Inheritance.stopSignals {

@@ -12,8 +12,7 @@ import Topology
     private var processes: Processes { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
 
-    /// Closes the history: no more requests, the final states if there are any, and a word about
-    /// what was recorded.
+    /// Rejects new requests, records the final states if replicas converge, and prints a summary.
     func endHistory() async {
         guard self.cluster.options.recording != nil, self.cluster.phase == .ready else { return }
         await self.refuseRequests()
@@ -29,7 +28,7 @@ import Topology
         await self.tellHistory()
     }
 
-    /// What the clients still ask would make the final states differ.
+    /// Closes all endpoints, because further writes would make the final states differ.
     private func refuseRequests() async {
         for region in self.cluster.topology.presentRegions {
             await self.processes.closeEndpoint(of: region.name, timeoutMilliseconds: 1_000)
@@ -38,7 +37,7 @@ import Topology
 
     private static let settleNanoseconds: UInt64 = 3_000_000_000
 
-    /// Why replicas need not hold the same by now; nil when all changes have arrived everywhere.
+    /// Waits for the replicas to converge; returns nil if they do, or else the reason.
     private func whyUnsettled() async -> String? {
         guard self.processes.hosts == nil else {
             return "nodes on other hosts do not record history"
@@ -64,12 +63,12 @@ import Topology
         }
     }
 
-    /// Whether the replicas of each partition have applied equally much.
+    /// Whether all replicas of each partition have applied the same log index.
     private func replicasAreLevel() async -> Bool {
         var applied: [String: UInt64] = [:]
         for (index, answer) in await self.processes.poll(NodeAPI.status).enumerated() {
             for table in answer?.tables ?? [] {
-                // A node tells of all partitions, also of those that it has no replica of.
+                // A node also reports the partitions of which it has no replica.
                 for partition in table.partitions where partition.role != "none" {
                     let count = partition.applied
                     let place = "\(self.processes.nodes[index].region)/\(partition.id)"
@@ -82,7 +81,7 @@ import Topology
         return true
     }
 
-    /// Says what was recorded, and whether all of it was.
+    /// Prints how many operations were recorded, or why the history is incomplete.
     private func tellHistory() async {
         guard let recording = self.cluster.options.recording else { return }
         let status = await self.processes.gateway.poll()

@@ -8,14 +8,14 @@ import Glibc
 import Telemetry
 import Topology
 
-/// The checks and waits of a cluster's start.
+/// Checks the preconditions of a cluster's startup, and waits for it to become ready.
 @MainLoop struct Startup {
     let faults: FaultController
     var telemetry: Telemetry { self.faults.telemetry }
     var processes: Processes { self.faults.processes }
     var cluster: ClusterContext { self.faults.cluster }
 
-    /// Who has these ports and how to stop that; and how to start on others.
+    /// Explains how to free these ports, and how to start on others.
     func portHint(_ taken: Set<UInt16>) -> String {
         let other = self.cluster.options.start.onFreePorts(
             self.cluster.topology,
@@ -33,7 +33,7 @@ import Topology
         } ?? "Stop that process; or start on other ports: \(other)"
     }
 
-    /// Reports every port that somebody else has, at once.
+    /// Reports all ports that are already in use, in one error.
     func checkPorts() async throws(ClusterError) {
         let address = self.cluster.options.address
         try self.checkIsHere(address)
@@ -68,7 +68,7 @@ import Topology
         }
     }
 
-    /// All nodes have served: from now on one without data has lost them.
+    /// Marks the regions that have served, so that an empty disk there counts as data loss.
     func settle() {
         for region in Set(self.processes.nodes.filter { $0.condition == .ready }.map(\.region)) {
             self.cluster.membership.settle(region)
@@ -80,17 +80,17 @@ import Topology
         }
     }
 
-    /// Whether a node's disk has refused writes for as long as a hiccup may take.
+    /// Whether a node's disk still rejects writes five seconds after its start.
     private func isStalled(_ node: NodeProcess) -> Bool {
         node.stall != nil && self.cluster.loop.now - node.startedAt > 5_000_000_000
     }
 
-    /// The nodes that a start waits for: none that joins or leaves.
+    /// The nodes that startup waits for, which excludes joining and leaving ones.
     private var settled: [NodeProcess] {
         self.processes.nodes.filter { self.cluster.standing(of: $0) == .member }
     }
 
-    /// A region goes on without nodes whose data are damaged, as long as it has a majority.
+    /// Fails if a node has exited, unless its data is corrupt and its region keeps a majority.
     private func checkDead() async throws(ClusterError) {
         if let dead = self.settled.first(where: { $0.condition == .dead && !$0.isDamaged }) {
             throw ClusterError(
@@ -103,13 +103,13 @@ import Topology
             guard members.contains(where: \.isDamaged),
                 2 * members.count(where: self.isUseless) >= members.count
             else { continue }
-            // The others may be about to say the same.
+            // Other nodes may be about to report corruption too.
             await self.cluster.loop.sleep(milliseconds: 500)
             throw self.unusable(region, members.filter(self.isUseless), of: members.count)
         }
     }
 
-    /// Its data are damaged or gone.
+    /// Whether a node's data is corrupt or missing.
     private func isUseless(_ node: NodeProcess) -> Bool {
         node.isDamaged || !self.cluster.directory.holdsData(of: node.name)
     }
@@ -192,7 +192,7 @@ import Topology
         self.tell(lost, dead: dead)
     }
 
-    /// What will never serve again although the cluster does, and the way out.
+    /// Reports the partitions and regions that are permanently lost, and how to recover.
     private func tell(_ lost: [LeaderlessGroups], dead: Set<String>) {
         for groups in lost { self.cluster.note(self.cluster.style.red("lost: ") + groups.text) }
         for region in self.cluster.regionNames {
@@ -210,7 +210,7 @@ import Topology
         _ deadline: UInt64,
         without dead: Set<String>
     ) async throws(ClusterError) {
-        // Their neighbours are not heard by all.
+        // While any of these is absent, the gateway reports its peers as `partial`.
         let absent = self.processes.members.filter {
             $0.condition != .ready && $0.agent != nil || $0.isDamaged
                 || self.cluster.standing(of: $0) != .member
@@ -220,7 +220,7 @@ import Topology
                 let served = regions.filter { !dead.contains($0.region) }
                 let isReached = served.flatMap(\.nodes).allSatisfy { node in
                     let health = node.health
-                    // How nodes on other hosts hear each other is not up to this start.
+                    // Startup does not control connectivity between other hosts.
                     if self.processes.hosts != nil, health == "partial" { return true }
                     return health == "healthy" || !absent.isEmpty && health == "partial"
                         || absent.contains { $0.name == node.node }

@@ -31,7 +31,7 @@ extension Supervisor {
             try await upgrade.perform(request, isWanted: http.isWanted)
         }
         router.add(SupervisorAPI.shutdown) { _, _ in
-            // The response leaves before the port closes.
+            // The delay lets the response go out before the port closes.
             self.cluster.loop.timer(afterNanoseconds: 10_000_000) {
                 self.cluster.run.stopping.open()
             }

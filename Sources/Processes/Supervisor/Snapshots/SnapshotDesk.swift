@@ -9,11 +9,10 @@ import Glibc
 import JSON
 import Topology
 
-/// The supervisor's part in snapshots: it copies the cluster as of one instant, and starts anew
-/// from files that a command has put together.
+/// Saves a point-in-time copy of the cluster, or restarts it from files that a command has staged.
 ///
-/// Requests name a folder of ``Replacement/staging`` by its number, so who can only reach the port
-/// can have nothing written or loaded.
+/// A request names a folder in `Replacement.staging` by number, so a client with access only to the
+/// port cannot make the supervisor write or load anything.
 @MainLoop struct SnapshotDesk {
     let faults: FaultController
     let desk: ChangeDesk
@@ -31,7 +30,7 @@ import Topology
         return try self.ifReady { () throws(ClusterError) in try self.save(into: folder) }
     }
 
-    /// Does not wait for its turn: a load ends all faults, even one that is being verified.
+    /// Loads without waiting for `changeTurn`: a load ends all faults, even one being verified.
     func load(_ request: SnapshotRequest) throws(APIError) -> LoadedSnapshot {
         let folder = try self.folder(of: request) { Files.exists($0 + "/" + Arrival.fileName) }
         return try self.ifReady { () throws(ClusterError) in try self.load(folder) }
@@ -59,7 +58,7 @@ import Topology
         }
     }
 
-    /// All processes that this one has started: gateway, nodes, caches and jobs.
+    /// The IDs of all child processes: the gateway, nodes, DAX nodes and jobs.
     private var children: [Int32] {
         let own = getpid()
         return Files.names(in: "/proc").compactMap { Int32($0) }
@@ -68,9 +67,9 @@ import Topology
 
     // MARK: Saving
 
-    /// Copies while every thread that writes stands still, this one included.
+    /// Copies the directory while every thread that writes is paused, including this one.
     ///
-    /// The copy is what killing them all at that instant would leave, and they start from that.
+    /// The copy is crash-consistent: nodes recover from it as if all were killed at that instant.
     private func save(into folder: String) throws(ClusterError) -> SavedSnapshot {
         guard self.desk.underWay == nil, !self.cluster.charter.isChanging else {
             throw ClusterError(
@@ -89,7 +88,7 @@ import Topology
                 kill(pid, SIGCONT)
             }
         }
-        // A thread stops only once its system call is over.
+        // A thread stops only after its current system call returns.
         let threads = writers.flatMap { Files.names(in: "/proc/\($0)/task") }
         for thread in threads.compactMap({ Int32($0) }) {
             while ProcessTable.isAlive(thread), !ProcessTable.isStopped(thread) {
@@ -107,7 +106,7 @@ import Topology
                 hint: "Nothing was saved; the cluster is still running."
             )
         }
-        // Those with an end of their own would not be there for long.
+        // Timed faults would soon expire, so only endless ones are saved.
         let endless = self.faults.scheduler.faults.filter {
             $0.schedule.isEndless && $0.ending == nil
         }
@@ -121,11 +120,11 @@ import Topology
 
     // MARK: Loading
 
-    /// A load is a start: this process becomes `atoll up` again, so that nothing in its memory is
-    /// of the former data.
+    /// Replaces this process with a new `atoll up`, so that no in-memory state of the old data
+    /// survives.
     private func load(_ folder: String) throws(ClusterError) -> LoadedSnapshot {
         let program = try self.processes.programs.file(toStart: .own)
-        // Where the two say the same, `atoll cluster apply` reads on in the file that people edit.
+        // If the files are identical, `atoll cluster apply` keeps reading the user's own file.
         let text = try? Files.read(folder + "/" + Replacement.topologyName)
         let isSame = text != nil && text == (try? Files.read(self.cluster.file.path))
         let topology = isSame ? self.cluster.file.path : self.replacement.topology
@@ -145,7 +144,7 @@ import Topology
         }
         self.cluster.run.phase = .starting
         self.processes.saveState()
-        // Answered before the port closes.
+        // The delay lets the response go out before the port closes.
         self.cluster.loop.timer(afterNanoseconds: 2_000_000) {
             if !self.cluster.isStopping { self.become(program, words, keepingRecordingIn: past) }
         }
@@ -155,7 +154,7 @@ import Topology
     private func become(_ program: String, _ words: [String], keepingRecordingIn past: String?) {
         let children = self.children
         for pid in children {
-            // With the functions that a node has called.
+            // Killing the process group also kills the functions that a node has invoked.
             kill(-pid, SIGKILL)
             kill(pid, SIGKILL)
         }

@@ -1,12 +1,11 @@
 public import ControlAPI
 
-/// What `atoll status` calls a whole cluster.
+/// Summarizes the state of a cluster in one word for `atoll status`.
 public enum ClusterWord {
-    /// `ready` when the gateway and every region serve and every node is called ready.
+    /// Returns `phase`, or `degraded` if it is `ready` but a process or a region is not.
     ///
-    /// So the word never says more than the count of nodes beside it. `phase` is how far the
-    /// supervisor is; `isImpaired` stands for what no node's state shows, such as a group without
-    /// a leader or a cut between hosts.
+    /// The word therefore never contradicts the node count beside it. `isImpaired` covers problems
+    /// that no node's state shows, such as a leaderless group or a partition between hosts.
     public static func text(phase: String, of status: ClusterStatus, isImpaired: Bool) -> String {
         let states = status.nodes.map(\.state) + (status.dax ?? []).flatMap(\.nodes).map(\.state)
         let isWhole =

@@ -20,7 +20,7 @@ import Topology
 
     func status() async -> ClusterStatus {
         await self.processes.refreshReadiness()
-        // All at once: a process that hangs costs each of them a second.
+        // Poll concurrently: a hung process delays each of these by a second.
         async let changes = self.telemetry.changes.look()
         async let copyReport = self.telemetry.lookAtCopies()
         async let gatewayReport = self.processes.gateway.status()
@@ -37,7 +37,7 @@ import Topology
                 let node = self.processes.nodes[index]
                 return self.status(
                     of: node,
-                    // It may have joined since all were asked.
+                    // The node may have joined after the poll began.
                     index < answers.count ? answers[index] : nil,
                     hasCatalog: !withoutCatalog.contains(node.region)
                 )
@@ -83,7 +83,7 @@ import Topology
         return status
     }
 
-    /// What the supervisor knows of a process, and what the node says of itself.
+    /// Combines the state of a node's process with the node's own report.
     private func status(of node: NodeProcess, _ answer: NodeAPI.Status?, hasCatalog: Bool)
         -> ClusterStatus.Node
     {
@@ -104,7 +104,7 @@ import Topology
         }
     }
 
-    /// How the refilling of nodes goes, and what stands in its way.
+    /// Returns the progress of node rebuilds, and what blocks them.
     func copyStatus() async -> CopyStatus {
         let leaderless = self.status(of: await self.telemetry.lookAtCopies().leaderless)
         let nodes = self.processes.members.map { node in
@@ -129,7 +129,7 @@ import Topology
         } ?? []
     }
 
-    /// What Prometheus is told.
+    /// Collects the Prometheus metrics.
     func scrape() async -> Scrape {
         async let collected: Void = self.telemetry.usage.collect(withKeys: false)
         let status = await self.status()

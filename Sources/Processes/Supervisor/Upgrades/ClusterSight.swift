@@ -3,13 +3,13 @@ import CommandKit
 public import ControlAPI
 import Primitives
 
-/// One look at all nodes, and what in it speaks against restarting one of them.
+/// One poll of all nodes, from which an upgrade decides whether a restart is safe.
 public struct ClusterSight: Sendable {
     public struct Node: Sendable {
         public var name: String
-        /// Its status; nil when it gave none.
+        /// The node's status; nil if it did not respond.
         public var report: NodeAPI.Status?
-        /// How its process ended, if it has none.
+        /// How the node's process exited; nil while it runs.
         public var end: String?
         public var filling: RebuildProgress?
 
@@ -23,7 +23,7 @@ public struct ClusterSight: Sendable {
     }
 
     public var nodes: [Node]
-    /// By region, how many groups have no leader that answers.
+    /// The number of groups without a responding leader, by region.
     public var unled: [(region: String, count: Int)]
 
     public init(_ nodes: [Node], unled: [(region: String, count: Int)] = []) {
@@ -31,7 +31,7 @@ public struct ClusterSight: Sendable {
         self.unled = unled
     }
 
-    /// What is not whole, causes before their effects; nothing when all is.
+    /// The cluster's health problems, reporting causes rather than their effects.
     public var doubts: [String] {
         let own = self.nodes.compactMap(Self.ailment)
         guard own.isEmpty else { return own }
@@ -58,7 +58,7 @@ public struct ClusterSight: Sendable {
         return report.ready ? nil : "\(node.name) has no catalog leader"
     }
 
-    /// Why a binary cannot run beside these nodes, or on their data; nil when it can.
+    /// Returns why a binary is incompatible with these nodes or their data, if it is.
     public func objection(to program: Program) -> String? {
         for node in self.nodes {
             guard let formats = Program(of: node.report)?.formats else { continue }
@@ -74,7 +74,7 @@ public struct ClusterSight: Sendable {
         return nil
     }
 
-    /// What nodes have refused of each other since an earlier look.
+    /// Describes the peer streams that nodes have rejected since an earlier poll.
     public func refusals(since earlier: ClusterSight) -> [String] {
         self.nodes.compactMap { node in
             let before = earlier.nodes.first {
@@ -86,6 +86,6 @@ public struct ClusterSight: Sendable {
         }
     }
 
-    /// Grows while nodes catch up.
+    /// The number of in-sync replicas, which grows while nodes catch up.
     var wholeCopies: Int { self.nodes.reduce(0) { $0 + ($1.filling?.whole ?? 0) } }
 }

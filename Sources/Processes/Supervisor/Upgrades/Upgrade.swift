@@ -11,10 +11,10 @@ import HTTPClient
 import Primitives
 import Telemetry
 
-/// The supervisor's part of `atoll cluster upgrade`: says which steps there are, and takes one.
+/// Lists and executes the steps of `atoll cluster upgrade`.
 ///
-/// The command asks for one step after the other, and each looks at the cluster anew. So nothing is
-/// left half done when the command is interrupted, and going on is the same as beginning.
+/// The command requests one step at a time, and each step polls the cluster again. An interrupted
+/// command therefore leaves nothing half done, and resuming is the same as starting.
 @MainLoop struct Upgrade {
     let faults: FaultController
     let desk: ChangeDesk
@@ -22,14 +22,14 @@ import Telemetry
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
 
-    /// Elections, and what else passes by itself, are over within this time.
+    /// How long to wait for transient problems, such as elections, to end.
     private static let settling: Nanoseconds = .seconds(10)
-    /// For so long a restarted node may go without one more copy becoming whole.
+    /// How long a restarted node may go without another replica catching up.
     private static let catchingUp: Nanoseconds = .seconds(60)
     private static let handingOver: Nanoseconds = .seconds(10)
-    /// For what others had passed on to a node before they heard that it leads no more.
+    /// Time to finish the requests that peers forwarded before they learned of the new leaders.
     private static let lingerMilliseconds: UInt64 = 100
-    /// For so long gateway and nodes keep to an order that nobody takes back.
+    /// How long the gateway and nodes honor a drain that is never canceled.
     private static let orderMilliseconds: UInt64 = 300_000
 
     /// Lists the steps of an upgrade, or performs the one that the request names.
@@ -60,7 +60,7 @@ import Telemetry
         throw APIError(409, failure.message, hint: failure.hint, details: response)
     }
 
-    // MARK: Before anything is done
+    // MARK: Preconditions
 
     private func program(_ build: String) async throws(FaultError) -> Program {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
@@ -99,8 +99,7 @@ import Telemetry
         return nodes
     }
 
-    /// An upgrade may be what is wrong with it, so that another binary need not wait for a whole
-    /// cluster.
+    /// Whether an upgrade may have broken a node, which can then restart in an unhealthy cluster.
     private func isAiling(_ node: NodeProcess) -> Bool {
         let programs = self.processes.programs
         return programs.isInDoubt(node.name)
@@ -148,7 +147,7 @@ import Telemetry
         )
     }
 
-    // MARK: Looking
+    // MARK: Health checks
 
     private func look() async -> ClusterSight {
         await self.processes.refreshReadiness()
@@ -167,10 +166,10 @@ import Telemetry
         return ClusterSight(nodes, unled: copies.regions.map { ($0, copies.unled(in: $0).count) })
     }
 
-    /// Waits until nothing is in doubt, for as long as copies become whole now and then.
+    /// Waits until the cluster is healthy, and extends the timeout whenever a replica catches up.
     ///
-    /// What no waiting mends ends it at once: a dead node, or a stream that was refused since an
-    /// `earlier` look.
+    /// It fails immediately on a problem that waiting cannot fix: a dead node, or a stream rejected
+    /// since the `earlier` poll.
     private func whole(
         within patience: Nanoseconds,
         since earlier: ClusterSight? = nil
@@ -224,7 +223,7 @@ import Telemetry
         do throws(FaultError) {
             try await self.restart(nodes, with: program)
             result.readyMs = (self.cluster.loop.now - start) / 1_000_000
-            // Of a repair, what the former binary provoked is no news.
+            // A repair ignores the stream rejections that the previous binary caused.
             let after = try await self.whole(
                 within: Self.catchingUp,
                 since: isRepair ? nil : before
@@ -250,7 +249,7 @@ import Telemetry
         }
     }
 
-    /// The command that takes nodes away from a build again; nil while none was given it.
+    /// Returns the command that rolls back from a build; nil if no node runs that build.
     private func wayBack(from build: String) -> String? {
         let programs = self.processes.programs
         let formers = self.processes.members.filter { programs.program(of: $0.name).build == build }
@@ -261,7 +260,7 @@ import Telemetry
             + ClusterDirectory.choice(of: self.cluster.options.cluster)
     }
 
-    /// Has a node hand over what it leads; how many groups that were, and how many are left.
+    /// Transfers leadership away from a node, and returns how many groups it led before and after.
     private func relieve(_ node: NodeProcess) async -> (before: Int, after: Int) {
         let deadline = self.cluster.loop.now + Self.handingOver
         var counts: (before: Int, after: Int)?
@@ -276,7 +275,7 @@ import Telemetry
         return counts ?? (1, 1)
     }
 
-    /// Tells the nodes of a region, the one last; how many groups it leads, if it says.
+    /// Sends a drain to the region, the drained node last, and returns how many groups it leads.
     @discardableResult
     private func order(reliefOf node: NodeProcess, _ milliseconds: UInt64) async -> Int? {
         let body = NodeAPI.DrainRequest { ($0.node, $0.ms) = (node.name, milliseconds) }

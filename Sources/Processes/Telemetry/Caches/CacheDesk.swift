@@ -5,7 +5,7 @@ public import ControlAPI
 import HTTPClient
 import Topology
 
-/// What `atoll dax` asks of the supervisor: how the caches are used, and that they forget.
+/// Serves the requests of `atoll dax`: usage reports and flushes.
 @MainLoop public struct CacheDesk {
     public let telemetry: Telemetry
     private var cluster: ClusterContext { self.telemetry.cluster }
@@ -21,7 +21,7 @@ import Topology
         return SupervisorAPI.DaxUse { $0.clusters = clusters }
     }
 
-    /// Tells every node itself, so that all who confirm have forgotten by then.
+    /// Flushes each node directly, so that every confirming node is empty when this returns.
     public func flush(_ request: SupervisorAPI.TableFilter) async throws(APIError)
         -> SupervisorAPI.DaxFlush
     {
@@ -51,7 +51,7 @@ import Topology
         }
     }
 
-    /// A table that is deleted may still be cached.
+    /// Rejects an unknown table; a deleted table counts as known while it is cached.
     private func check(_ table: String, _ reports: [CacheReport]) async throws(APIError) {
         var known = reports.flatMap(\.nodes).flatMap(\.tables).map(\.name)
         guard !known.contains(table) else { return }

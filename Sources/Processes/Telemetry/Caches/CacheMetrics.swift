@@ -2,7 +2,7 @@ import ClusterReports
 import ControlAPI
 import JSON
 
-/// What `GET /metrics` tells of the clusters of DAX; counters begin with each node.
+/// Writes the DAX metrics of `GET /metrics`; counters reset when a node starts.
 struct CacheMetrics {
     let reports: [CacheReport]
     let sights: [CacheWatch.Sight]

@@ -2,24 +2,24 @@ import CommandKit
 public import ControlAPI
 import JSON
 
-/// Which of the items that a cache has used last are not what their tables hold now.
+/// Finds the stale items among a cache's most recently used entries.
 ///
-/// It takes three looks: at the entries, at the tables, and at the entries again. A write through
-/// the cache is in its table before it is in its entry, so only an entry that has outlasted the
-/// look at the table, and is not being written, is stale.
+/// It reads the entries, the tables, and the entries again. A write-through reaches the table
+/// before the cache, so an entry is stale only if it is unchanged in the second read and no write
+/// to it is in flight.
 public struct StaleSample: Sendable {
     public typealias Entry = SupervisorAPI.DaxUse.StaleItem
 
     let sampled: Int
-    /// Those of which it could be told.
+    /// The number of entries whose staleness could be determined.
     public private(set) var compared = 0
-    /// The most recently used first.
+    /// The stale entries, the most recently used first.
     public private(set) var stale: [Entry] = []
 
     /// - Parameters:
-    ///   - entries: as a node of the cache lists them.
-    ///   - stored: for each what the leader of its partition has said afterwards, if any has.
-    ///   - again: the entries after that; needed only if some differ.
+    ///   - entries: the entries that a DAX node listed.
+    ///   - stored: each entry's item as its partition's leader then reported it, if it did.
+    ///   - again: a later listing of the entries, which is needed only if some differ.
     public init(
         _ entries: [DaxNodeAPI.Entry],
         stored: [NodeAPI.Peek.Item?],
@@ -37,9 +37,9 @@ public struct StaleSample: Sendable {
         }
     }
 
-    /// Whether a reader would get something else from the table; nil when that cannot be told.
+    /// Whether the table has a different value; nil if that cannot be determined.
     ///
-    /// Large items are not told, and what came by a batch has no stamp.
+    /// Large items are not reported, and entries from a batch have no timestamp.
     static func differs(_ entry: DaxNodeAPI.Entry, _ stored: NodeAPI.Peek.Item) -> Bool? {
         let stamp = entry.stamp
         if stamp != nil, stamp == stored.stamp { return false }
@@ -52,10 +52,10 @@ public struct StaleSample: Sendable {
             && (later.table, later.stamp, later.item) == (entry.table, entry.stamp, entry.item)
     }
 
-    /// There are entries, and nothing is known of any.
+    /// Whether entries were sampled but none could be compared.
     var isBlind: Bool { self.compared == 0 && self.sampled > 0 }
 
-    /// For how long the last stale entry is served; nil for none, and for no end.
+    /// The time until the last stale entry expires; nil if there is none or one never expires.
     public var longestLeft: UInt64? {
         self.stale.contains { $0.leftNs == nil } ? nil : self.stale.compactMap(\.leftNs).max()
     }
@@ -93,7 +93,7 @@ extension StaleSample.Entry {
         return KeyText.line(text.map { "\(name)=\($0)" } ?? "no \(name)", max: Self.charactersMax)
     }
 
-    /// The entry as a film stores it, with times in microseconds.
+    /// The entry as the timeline stores it, with times in microseconds.
     var filmed: JSONValue {
         [
             "table": .string(self.table), "key": .string(self.key),

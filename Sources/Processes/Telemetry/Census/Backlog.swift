@@ -1,14 +1,13 @@
 public import CommandKit
 public import ControlAPI
 
-/// What one region has committed and another has not applied.
+/// The changes that one region has committed and another has not applied.
 public struct Backlog: Equatable, Sendable {
     public var changes: Measured
     public var bytes: Measured
-    /// Microseconds since the commit of the oldest.
+    /// The time since the oldest change was committed, in microseconds.
     public var age: Measured
-    /// When the source was last heard of, where it does not answer; nil where it does, and where it
-    /// never did.
+    /// When an unresponsive source last responded; nil if it responds now or has never done so.
     public var heardAt: UInt64?
 
     public init(changes: Measured, bytes: Measured, age: Measured, heardAt: UInt64? = nil) {
@@ -24,12 +23,12 @@ public struct Backlog: Equatable, Sendable {
         Backlog(changes: .unknown, bytes: .unknown, age: .unknown, heardAt: heardAt)
     }
 
-    /// Nothing was missing when the source was heard of last.
+    /// Returns the backlog of a source that had nothing pending when it last responded.
     static func unheard(since time: UInt64?) -> Backlog {
         Backlog(changes: .atLeast(0), bytes: .unknown, age: .unknown, heardAt: time)
     }
 
-    /// Of two partitions: changes add up, the greater age and the longer silence count.
+    /// Combines two partitions: counts add, and the greater age and the longer silence apply.
     public static func + (one: Self, other: Self) -> Self {
         Backlog(
             changes: one.changes + other.changes,
@@ -39,7 +38,7 @@ public struct Backlog: Equatable, Sendable {
         )
     }
 
-    /// Of several partitions; what is unknown of all of them is unknown.
+    /// Combines several partitions; a quantity that is unknown in all of them stays unknown.
     public static func sum(_ parts: [Backlog]) -> Backlog {
         parts.dropFirst().reduce(parts.first ?? .none, +)
     }
@@ -57,19 +56,19 @@ public struct Backlog: Equatable, Sendable {
     }
 }
 
-/// What a region has and no other region: changes whose partitions have no leader who could send
-/// them, and tables of its own while nobody there answers.
+/// The data that exists only in one region: changes in partitions without a leader to send them,
+/// and its single-region tables while it is unresponsive.
 public struct StrandedChanges: Equatable, Sendable {
     public var region: String
-    /// Whether any node of the region answers.
+    /// Whether any node of the region responds.
     public var isPresent: Bool
     var hasGlobalTables: Bool
-    /// Of global tables.
+    /// The unreplicated changes of global tables.
     public var backlog: Backlog
-    /// Sorted by name; as far as the region was heard of.
+    /// The single-region tables that the region last reported, sorted by name.
     public var ownTables: [String]
 
-    /// So many tables are named.
+    /// The maximum number of table names in a response.
     private static let namedMax = 100
 
     public func message(now: UInt64) -> SupervisorAPI.Stranded {

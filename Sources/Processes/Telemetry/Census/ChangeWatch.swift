@@ -4,32 +4,32 @@ import ControlAPI
 import EventLoop
 import HTTPClient
 
-/// How long to wait between two rounds of questions.
+/// The interval between polls of the nodes' change counters.
 public enum ListeningPace {
-    /// Milliseconds.
+    /// The minimum interval, in milliseconds.
     public static let interval: UInt64 = 1_000
     static let pauseMax: UInt64 = 5_000
-    /// Of many tables the answers are long: listening takes a twentieth of the time.
+    /// Responses grow with the number of tables, so polling may take only 1/20 of the time.
     private static let share: UInt64 = 20
 
-    /// `answering` is how long the slowest answer took; who gave none does not count.
+    /// Returns the next interval; `answering` is the slowest response time, ignoring timeouts.
     public static func pause(after answering: UInt64) -> UInt64 {
         min(max(self.interval, answering * self.share), self.pauseMax)
     }
 }
 
-/// Asks the nodes how far they are, every second (``Camera``), so that something is known of a
-/// region that dies.
+/// Polls the nodes' change counters, so that a region's backlog is known after it fails; the
+/// timeline's `Camera` calls it every second.
 @MainLoop public final class ChangeWatch {
     private let loop: EventLoop
     private let http: HTTPClient
-    /// By id, also those that are gone.
+    /// The nodes by ID, including removed ones.
     public var nodes: [NodeProcess] {
         didSet { self.census.follow(self.nodes.map { $0.isGone ? nil : $0.region }) }
     }
     public private(set) var census: ChangeCensus
     private var news = SuccessionNews()
-    /// Is told of each split and merge that has ended.
+    /// Receives a description of each finished split and merge.
     public var tell: (String) -> Void = { _ in }
 
     init(_ nodes: [NodeProcess], _ http: HTTPClient, on loop: EventLoop) {
@@ -39,9 +39,9 @@ public enum ListeningPace {
         self.census = ChangeCensus(regions: nodes.map { $0.isGone ? nil : $0.region })
     }
 
-    /// Asks every node that runs, now.
+    /// Polls every running node now.
     ///
-    /// - Returns: how long the slowest answer took, in nanoseconds.
+    /// - Returns: the slowest response time, in nanoseconds.
     @discardableResult
     public func look() async -> UInt64 {
         let askedAt = self.loop.now

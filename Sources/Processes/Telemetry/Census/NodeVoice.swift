@@ -1,32 +1,32 @@
 public import ClusterReports
 public import ControlAPI
 
-/// What one node said of the changes that it holds.
+/// One node's report of its tables and their replication progress.
 public struct NodeVoice: Sendable {
     public struct Partition: Sendable {
         public var id: UInt64
         public var span: KeySpan
-        /// Its heirs serve in its place; it may still have changes to send.
+        /// Whether child partitions have replaced it; it may still have changes to send.
         var isRetired = false
-        /// Its region knows that all others have all of it.
+        /// Whether its region knows that all other regions have all of its changes.
         var hasPassedOn = false
     }
 
     /// A table as the node's region knows it.
     public struct Table: Sendable {
-        /// In the order of their keys; each region cuts a table in its own way.
+        /// The serving partitions in key order; each region partitions a table independently.
         public var serving: [Partition] = []
         var retired: [Partition] = []
-        /// The regions that it is linked with, its own included; none for a table of its own.
+        /// The table's replica regions, including this one; empty for a single-region table.
         ///
-        /// Those are joining that are still being given the items.
+        /// The value is true while a region is still backfilling.
         public var regions: [String: Bool] = [:]
-        /// Of a strong table the regions that share its logs, the witness included.
+        /// The regions that share an MRSC table's logs, including the witness.
         public var voters: [String] = []
-        /// It was a replica of a strong table, and was denied for too long.
+        /// Whether this MRSC replica was denied for too long to recover.
         public var isLost = false
 
-        /// Those that serve any of these keys.
+        /// Returns the serving partitions that overlap a key range.
         public func serving(_ span: KeySpan) -> ArraySlice<Partition> {
             var (low, high) = (0, self.serving.count)
             while low < high {
@@ -41,7 +41,7 @@ public struct NodeVoice: Sendable {
         }
     }
 
-    /// A partition of another region, whose changes came in.
+    /// A partition in another region from which changes have arrived.
     struct Origin: Hashable, Sendable {
         var region: String
         var partition: UInt64

@@ -1,35 +1,35 @@
 public import ControlAPI
 
-/// What is known of one region, by what its nodes said last.
+/// The state of one region, merged from its nodes' latest reports.
 ///
-/// What the region had counted is good for ever: a change that was applied once is there. What it
-/// holds of other regions, and who leads, is good only while somebody answers for it.
+/// The region's own change counts stay valid permanently, because they only grow. Its inbound
+/// cursors and its leaders are valid only while a node that reports them responds.
 public struct RegionAccount: Sendable {
     public struct Partition: Sendable {
-        /// The region's own changes, of which there may be more by now.
+        /// A lower bound on the number of the region's own changes.
         public var changes: UInt64 = 0
-        /// A replica has seen its end: there are no more.
+        /// Whether a replica has seen the partition close, so that the count is final.
         public var isClosed = false
         public var heardAt: UInt64 = 0
-        /// Whether a replica of it answers.
+        /// Whether any replica of the partition responds.
         public var isPresent = false
-        /// Other regions' changes that it holds.
+        /// Bounds on how far it has applied the changes of each remote partition.
         var held: [NodeVoice.Origin: ClosedRange<UInt64>] = [:]
         public var lead: NodeVoice.Lead?
-        /// What a leader that no longer answers said last.
+        /// The last report of a leader that has stopped responding.
         var formerLead: NodeVoice.Lead?
         fileprivate var formerHeardAt: UInt64 = 0
     }
 
     public let name: String
-    /// Whether any of its nodes answers.
+    /// Whether any node of the region responds.
     public private(set) var isPresent = false
     public private(set) var heardAt: UInt64?
     public private(set) var tables: [String: NodeVoice.Table] = [:]
     public private(set) var triggers: [NodeAPI.Trigger] = []
     private(set) var successions: [NodeAPI.Succession] = []
     public private(set) var partitions: [UInt64: Partition] = [:]
-    /// Of whom the tables are known: whether it answers, and its catalog's version.
+    /// The source of `tables`: whether that node responds, and its catalog version.
     private var tablesFrom: (present: Bool, version: UInt64)?
 
     init(name: String) { self.name = name }
@@ -43,8 +43,8 @@ public struct RegionAccount: Sendable {
         }
     }
 
-    /// The later catalog counts, since whoever answers may be behind or have lost his disk; of two
-    /// that are equal, that of a node that answers.
+    /// Keeps the newest catalog, because a responding node may be behind or wiped; on a tie, a
+    /// responding node wins.
     private mutating func takeTables(of voice: NodeVoice, _ isPresent: Bool) {
         if let known = self.tablesFrom {
             let isLater = voice.report.catalogVersion > known.version

@@ -7,7 +7,7 @@ struct ComparedTable {
 
     var table: LinkedTable
     var comparison: TableComparison
-    /// By region, what its leaders said last.
+    /// The latest digests from the partition leaders, by region.
     var digests: [[PartitionDigest]]
     /// `/v1/verify` reports more fields, and requires even a single-region table to respond.
     private let isVerify: Bool
@@ -25,7 +25,7 @@ struct ComparedTable {
     private var isAlone: Bool {
         !self.isVerify && self.table.members.count < 2 && self.table.others.isEmpty
     }
-    /// Of several regions that have it, only one was asked about.
+    /// Whether the request selected only one of the table's several regions.
     private var isSingledOut: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
 
     /// Whether waiting longer would change nothing.
@@ -88,7 +88,7 @@ struct ComparedTable {
     }
 
     private func totals(_ region: String, _ digests: [PartitionDigest]) -> Diff.Region {
-        // While a partition is succeeded, it and its heirs may both have answered.
+        // During a split or merge, both parent and child partitions may have responded.
         let spans = digests.map(\.span).sorted()
         let isWhole = KeySpan.whole.cut(at: spans.dropFirst().map(\.from)) == spans
         return Diff.Region {

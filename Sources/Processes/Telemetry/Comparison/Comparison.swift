@@ -8,12 +8,12 @@ import HTTPClient
 import Primitives
 import Topology
 
-/// What is to be compared.
+/// The tables and regions to compare.
 public struct ComparisonRequest {
     /// One table; nil for all.
     public var table: String?
     public var regions: Set<String>
-    /// How long what differs may take to arrive, in nanoseconds; nil for as long as it should take.
+    /// How long to wait for differences to resolve, in nanoseconds; nil uses the expected lag.
     public var wait: UInt64?
     /// Selects the rules and fields of the deprecated `/v1/verify`.
     var isVerify = false
@@ -23,10 +23,10 @@ public struct ComparisonRequest {
     }
 }
 
-/// `atoll diff`: compares the regions of each table as of the moment when it was asked.
+/// Runs `atoll diff`, which compares the regions of each table as of the time of the request.
 ///
-/// Clients may write on. What differs is given the time that it should take to arrive, or as long
-/// as the operator says, before it is called different.
+/// Clients may keep writing. A key counts as different only after the expected replication time, or
+/// the user's timeout, has passed.
 @MainLoop final class Comparison {
     private let telemetry: Telemetry
     private var processes: Processes { self.telemetry.processes }
@@ -37,12 +37,12 @@ public struct ComparisonRequest {
     private let patience: UInt64
     private var running: [ComparedTable] = []
     private var cut: CommittedCut?
-    /// Regions that can never serve again; nothing arrives there, nor comes from there.
+    /// The regions that are permanently lost, and therefore neither send nor receive changes.
     private var lost: Set<String> = []
 
     private static let slicesMax = 64
     private static let keysMax = 200_000
-    /// Beyond its time a comparison may go on so long to read twice what differs.
+    /// Extra time after the deadline, in which to read the differing keys a second time.
     private static let overtime: UInt64 = 10_000_000_000
 
     init(_ request: ComparisonRequest, of telemetry: Telemetry) {
@@ -71,7 +71,7 @@ public struct ComparisonRequest {
         }
     }
 
-    /// Begins anew with a table whose regions changed.
+    /// Refreshes the list of tables, and restarts the comparison of any whose regions changed.
     private func follow() {
         let census = self.telemetry.changes.census
         let tables = census.tables(among: self.request.regions, lost: self.lost).filter {
@@ -95,9 +95,9 @@ public struct ComparisonRequest {
         }
     }
 
-    /// Waiting longer would change nothing.
+    /// Whether waiting longer would change nothing.
     private var isSettled: Bool {
-        // A table that is asked for may still be made.
+        // The requested table may still be created.
         guard !self.running.isEmpty else {
             return self.request.table == nil || self.request.wait == nil
         }
@@ -105,7 +105,7 @@ public struct ComparisonRequest {
             && self.running.allSatisfy { $0.isSettled(mayAnswer: self.processes.mayAnswer) }
     }
 
-    // MARK: Asking
+    // MARK: Polling
 
     private func compared(_ running: ComparedTable) async -> ComparedTable {
         var running = running
@@ -121,7 +121,7 @@ public struct ComparisonRequest {
             running.comparison.take(keys, of: slice, now: self.cluster.loop.now)
         }
         if !slices.isEmpty, running.comparison.isEqual {
-            // The counts shown are of the moment when all had arrived, not of the one before.
+            // Refresh the counts, so that they describe the converged state.
             running.digests = await self.digests(of: table, in: regions).digests
         }
         return running
@@ -134,7 +134,7 @@ public struct ComparisonRequest {
         var port: UInt16
     }
 
-    /// By region, what the leader of each partition says, and which node that is.
+    /// Returns the partition digests and their leaders, by region.
     private func digests(
         of table: String,
         in regions: [String]
@@ -154,8 +154,8 @@ public struct ComparisonRequest {
         return (digests.map { Array($0.values) }, leaders)
     }
 
-    /// The keys of a slice in each region, from as many partitions as have them there; nil when
-    /// one of these is not led any more.
+    /// Reads a key range in each region, across all partitions that overlap it; nil if one of them
+    /// has lost its leader or the range exceeds `keysMax`.
     private func keys(
         of table: String,
         _ slice: KeySpan,
@@ -209,7 +209,7 @@ extension Telemetry {
         await Comparison(request, of: self).run()
     }
 
-    /// How long a change and its acknowledgement should take between regions, as the links are now.
+    /// Estimates the time to replicate and acknowledge a change over the current links.
     func arrivalTime(among regions: Set<String>) -> UInt64 {
         var longest: UInt64 = 0
         for (target, node) in self.processes.nodes.enumerated() where regions.contains(node.region)
@@ -222,7 +222,7 @@ extension Telemetry {
             }
         }
         longest = 2 * longest + self.cluster.topology.replication.longest
-        // Two commits, on a machine that is busy.
+        // Allow for two commits on a busy machine.
         return min(longest + 750_000_000, 10_000_000_000)
     }
 }

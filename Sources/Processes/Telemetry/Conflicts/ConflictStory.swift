@@ -1,11 +1,11 @@
 public import ControlAPI
 import JSON
 
-/// Tells what one conflict was about, from what a ledger says of it.
+/// Builds the report of one conflict from its record in a conflict log.
 public enum ConflictStory {
     public typealias Conflict = SupervisorAPI.Conflict
 
-    /// `clocks` are those that were off, as far as anybody knows.
+    /// Returns the report; `clocks` has the known periods of clock skew.
     public static func report(
         _ entry: ConflictIndex.Entry,
         _ record: NodeAPI.Conflict,
@@ -32,7 +32,7 @@ public enum ConflictStory {
         }
     }
 
-    /// The attributes that are not the same in both items, in the order of the loser's.
+    /// Returns the attributes that differ between the two items, in the loser's order.
     private static func differences(_ won: JSONValue?, _ lost: JSONValue?) -> [Conflict.Difference]
     {
         let names = (lost?.members ?? []).map(\.name)
@@ -46,28 +46,28 @@ public enum ConflictStory {
         }
     }
 
-    /// Less is the noise of a machine whose own clock is set right now and then.
+    /// The smallest skew to report; ordinary adjustments of the machine's clock cause less.
     private static let noiseNanoseconds = 10_000_000
 
-    /// One of the two writes: by how much its stamp ran ahead of its time, if that is known.
+    /// One of the two writes, with how far its timestamp was ahead of real time, if known.
     private struct Side {
         var region: String
         var time: UInt64
         var lead: Int?
     }
 
-    /// Whose clock was off, by the log of wrong clocks; nil when none was, or nobody knows.
+    /// Finds the skewed clock in the clock log; nil if there was none or it is unknown.
     ///
-    /// A stamp may be carried on by clocks that are right, so no region is named for its stamps
-    /// alone. One that is ahead of its time proves that some clock was off, whoever's. One that is
-    /// behind proves nothing: its commit may have taken long.
+    /// Correct hybrid clocks propagate future timestamps, so a timestamp alone never blames a
+    /// region. A future timestamp proves that some clock was skewed. A past one proves nothing,
+    /// because its commit may have been slow.
     private static func wrongClock(
         _ winner: Side,
         _ loser: Side,
         isInversion: Bool,
         _ clocks: ClockLog
     ) -> Conflict.WrongClock? {
-        // What both are ahead, the machine's own clock may have been set back since.
+        // If both are equally ahead, the machine's own clock may have been set back since.
         let isShared =
             if let won = winner.lead, let lost = loser.lead {
                 (won - lost).magnitude < self.noiseNanoseconds
@@ -84,9 +84,9 @@ public enum ConflictStory {
         return isInversion ? self.fastWinner(winner, loser, clocks) : nil
     }
 
-    /// The winner's clock, if the loser had seen the winner and its own clock was right.
+    /// Blames the winner's clock if the loser had seen the winner and had a correct clock.
     ///
-    /// It ran ahead by the margin at least. Only wall clocks do this, which carry nothing on.
+    /// The clock was ahead by at least the margin. Only plain wall-clock timestamps allow this.
     private static func fastWinner(
         _ winner: Side,
         _ loser: Side,

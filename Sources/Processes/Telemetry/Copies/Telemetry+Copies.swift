@@ -5,15 +5,15 @@ import EventLoop
 
 /// Follows the rebuilding of nodes whose disks were erased.
 extension Telemetry {
-    /// How the copies stand; who is seen whole is refilled, whatever becomes of the groups later.
+    /// Polls the replicas; a node that is once seen fully in sync counts as rebuilt from then on.
     public func lookAtCopies() async -> CopyReport {
         let askedAt = self.cluster.loop.now
         let report = await self.copies.look()
-        // Several may look at once: what was overtaken tells of the past.
+        // Polls can overlap, so ignore one that a later poll has overtaken.
         for node in self.processes.nodes where node.lookedAt <= askedAt {
             node.lookedAt = askedAt
             let filling = report.filling(of: node.name)
-            // A process that has ended since spoke of a disk that may be gone.
+            // A process that has since exited may have reported a disk that is gone.
             guard node.pid != nil, node.startedAt < askedAt, let filling else {
                 node.filling = nil
                 continue
@@ -24,7 +24,7 @@ extension Telemetry {
         return report
     }
 
-    /// Asks now and then, since perhaps nobody else does while these are refilled.
+    /// Polls in the background until these nodes are rebuilt, because no client may be polling.
     public func watchRefills(of nodes: [Int]) async {
         var pause: UInt64 = 500
         while !self.cluster.isStopping,
@@ -33,7 +33,7 @@ extension Telemetry {
             })
         {
             await self.cluster.loop.sleep(milliseconds: pause)
-            // What is lost for good is never whole.
+            // Back off, because permanently lost data never finishes rebuilding.
             pause = min(2 * pause, 30_000)
             _ = await self.lookAtCopies()
         }

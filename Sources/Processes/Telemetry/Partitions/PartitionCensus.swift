@@ -1,19 +1,19 @@
 import CommandKit
 public import ControlAPI
 
-/// How one region has cut its tables, and how the partitions stand, by what its nodes say.
+/// The partitions of one region's tables, merged from its nodes' reports.
 ///
-/// The latest catalog tells which partitions there are, their leaders how large they are, and all
-/// replicas together how hot: eventually consistent reads are answered by any.
+/// The newest catalog lists the partitions, and their leaders report the sizes. The load is the sum
+/// over all replicas, because any replica can serve an eventually consistent read.
 public struct PartitionCensus: Sendable {
     public typealias Report = NodeAPI.Partitions
     public typealias Listing = SupervisorAPI.Partitions
 
     public let region: String
-    /// What the node with the latest catalog answered; nil when no node did.
+    /// The response with the newest catalog; nil if no node responded.
     public let latest: Report?
     private var replicas: [UInt64: [(node: String, report: Report.Replica)]] = [:]
-    /// By partition, what the leader of the catalog says of it while it is hot.
+    /// The catalog leader's report of each hot partition, by ID.
     private var hot: [UInt64: Report.Partition] = [:]
     /// The nodes that have measured for a whole period.
     private var measuring: Set<String> = []
@@ -36,7 +36,7 @@ public struct PartitionCensus: Sendable {
         }
     }
 
-    /// Tables and global indexes, as the latest catalog has them.
+    /// The tables and global secondary indexes in the newest catalog.
     public var tables: [Report.Table] { self.latest?.tables ?? [] }
 
     /// Returns the partition's leader with the highest term, and its report.
@@ -83,7 +83,7 @@ public struct PartitionCensus: Sendable {
         }
     }
 
-    /// Whole units of thousandths; the least traffic is not shown as none.
+    /// Converts thousandths to units, rounding up so that light traffic does not show as zero.
     private static func units(_ thousandths: UInt64) -> UInt64 { (thousandths + 999) / 1_000 }
 
     /// Merges the sketches of all replicas.

@@ -5,7 +5,7 @@ import EventLoop
 import HTTPClient
 import JSON
 
-/// What the control API does for `atoll partitions`.
+/// Serves the requests of `atoll partitions`, `partition split` and `partition merge`.
 @MainLoop public struct PartitionDesk {
     public let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
@@ -13,7 +13,7 @@ import JSON
     /// How long a split or a merge may take to begin: longer than an election.
     private static let patience: UInt64 = 15_000_000_000
 
-    /// `GET /v1/partitions`.
+    /// Serves `GET /v1/partitions`.
     public func list(table: String?, region: String?) async throws(APIError)
         -> SupervisorAPI.Partitions
     {
@@ -47,7 +47,7 @@ import JSON
         var wish = wish
         while true {
             let regions = await self.look(table: table, region: region, key: key)
-            // Past one that is silent the next would be split, which nobody has asked for.
+            // Do not skip an unresponsive region, or the split would happen in an unintended one.
             guard let census = regions.first(where: { $0.latest == nil || !$0.tables.isEmpty })
             else { throw Self.missing(table, region) }
             guard census.latest != nil else {
@@ -62,7 +62,7 @@ import JSON
             case .refuse(let status, let text, let hint):
                 if status != 503 || isLate { throw APIError(status, text, hint: hint) }
             case .survey(let partition, let node):
-                // Meanwhile others may split, and its place be another's.
+                // Pin the partition by ID, because other splits may shift its position.
                 wish.id = partition
                 if isLate {
                     let pending = SupervisorAPI.Reshape.Pending { $0.id = partition }
@@ -76,7 +76,7 @@ import JSON
         }
     }
 
-    /// Asks the leader of the catalog until the succession shows there, or it is refused.
+    /// Proposes a split or merge to the catalog's leader until it has begun or is rejected.
     private func propose(
         _ parents: [UInt64],
         at: String?,
@@ -93,7 +93,7 @@ import JSON
             wasProposed = wasProposed || answer?.status == 200
             await self.cluster.loop.sleep(milliseconds: 20)
             census = await self.look(table: table, region: census.region).first ?? census
-            // What this one proposed a moment ago stands in the way of itself.
+            // Check this first: a retry is rejected if the earlier proposal has succeeded.
             let begun = Self.successions(census).first {
                 $0.parents == parents && !former.contains($0.heirs)
             }
@@ -131,7 +131,7 @@ import JSON
         return try? await self.cluster.http.send(route.request(body, port: node.port)).get()
     }
 
-    /// One region, or all in the order of the topology.
+    /// Polls the partitions of one region, or of all regions in topology order.
     private func look(table: String?, region: String?, key: String? = nil) async
         -> [PartitionCensus]
     {

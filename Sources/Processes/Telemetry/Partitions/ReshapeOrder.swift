@@ -2,11 +2,11 @@ import ClusterReports
 import CommandKit
 public import ControlAPI
 
-/// What an operator's split or merge comes to, by how the region stands.
+/// The next step for a manual split or merge, given the region's current partitions.
 public enum ReshapeOrder: Equatable, Sendable {
-    /// For the leader of the catalog; a split has a place.
+    /// Send a proposal to the catalog's leader; a split has a split point.
     case propose(parents: [UInt64], at: String?)
-    /// The partition's leader has to find the middle of its bytes first.
+    /// The partition's leader must first find the split point that halves its bytes.
     case survey(partition: UInt64, node: String)
     case refuse(status: Int, String, hint: String)
 
@@ -67,7 +67,7 @@ public enum ReshapeOrder: Equatable, Sendable {
         }
     }
 
-    /// In the middle of its bytes; where they have none, in that of its tokens.
+    /// Splits at the middle of the bytes or, if there is none, at the middle of the token range.
     private init(halving partition: NodeAPI.Partitions.Partition, _ census: PartitionCensus) {
         let id = partition.id
         guard let lead = census.lead(of: id) else {

@@ -1,18 +1,18 @@
 import ClusterReports
 import ControlAPI
 
-/// Tells of each split and merge once.
+/// Reports each split and merge exactly once.
 struct SuccessionNews {
-    /// By region: the heirs of those that it named last, and when the oldest ended that counts.
+    /// By region: the children in its last report, and the earliest end time that still counts.
     private var known: [String: (heirs: [[UInt64]], since: UInt64)] = [:]
 
-    /// Takes the latest ones that a region names; what it names first is from before.
+    /// Describes the new operations in a report; a region's first report only sets the baseline.
     mutating func take(_ successions: [NodeAPI.Succession], of region: String) -> [String] {
         func end(_ succession: NodeAPI.Succession) -> UInt64 { succession.endedAtNs ?? 0 }
         let heirs = successions.map(\.heirs)
         let since = max(self.known[region]?.since ?? 0, successions.first.map(end) ?? 0)
         guard let known = self.known.updateValue((heirs, since), forKey: region) else { return [] }
-        // When a table is deleted, older ones of other tables take the place of its own.
+        // After a table is deleted, older operations of other tables reappear in the list.
         return successions.drop { end($0) < known.since }
             .filter { !known.heirs.contains($0.heirs) }
             .map {

@@ -3,7 +3,7 @@ public import ControlAPI
 
 /// Replication lag of the whole cluster, merged from what its nodes measured.
 public struct LagReport: Equatable, Sendable {
-    /// One table's way from one region to another.
+    /// A table's replication path from one region to another.
     public struct Route: Hashable, Comparable, Sendable {
         public var table: String
         public var source: String
@@ -20,17 +20,17 @@ public struct LagReport: Equatable, Sendable {
         }
     }
 
-    /// What arrived within a sliding window; microseconds.
+    /// The lag of the changes that arrived within a sliding window, in microseconds.
     public struct Window: Equatable, Sendable {
         public var seconds: Int
         public var count: UInt64 = 0
         public var max: UInt64 = 0
         public var histogram = LagHistogram()
-        /// The part that passed before the changes were sent.
+        /// The part of the lag before the changes were sent.
         public var untilSent = LagHistogram()
 
-        /// Bounded by the exact maximum, which a bucket's middle may exceed; nil when nothing
-        /// arrived.
+        /// Returns a quantile, capped at the exact maximum because a bucket's midpoint may exceed
+        /// it; nil if nothing arrived.
         public func quantile(perMille: UInt64) -> UInt64? {
             self.bounded(self.histogram.quantile(perMille: perMille))
         }
@@ -44,11 +44,11 @@ public struct LagReport: Equatable, Sendable {
 
     public private(set) var windows: [Route: [Window]] = [:]
     public private(set) var backlogs: [Route: Backlog]
-    /// Regions that cannot say what arrived, or what is still to be sent.
+    /// The unresponsive regions, whose arrivals and backlogs are unknown.
     private let silent: Set<String>
-    /// By region: what its nodes measured until then may be missing, since one ended or is silent.
+    /// By region, the time until which samples may be missing because a node exited or is silent.
     public var blindUntil: [String: UInt64] = [:]
-    /// Of an index: partitions of its table that nobody has spoken for.
+    /// For an index, the number of its table's partitions that no leader has reported.
     private var unled: [Route: Int] = [:]
 
     public init(backlogs: [Route: Backlog] = [:], silent: Set<String> = []) {
@@ -58,7 +58,7 @@ public struct LagReport: Equatable, Sendable {
 
     public var routes: [Route] { Set(self.windows.keys).union(self.backlogs.keys).sorted() }
 
-    /// Adds what one node applied: counts add up, maxima take the greater.
+    /// Merges one node's arrivals into the counts, maxima and histograms.
     public mutating func addArrivals(_ entries: [NodeAPI.Lag.Inbound]) {
         for entry in entries {
             let route = Route(
@@ -77,7 +77,7 @@ public struct LagReport: Equatable, Sendable {
         }
     }
 
-    /// Adds what one node has not sent yet, as it counts it itself.
+    /// Adds the unsent changes that one node reports.
     public mutating func addBacklogs(_ entries: [NodeAPI.Lag.Outbound]) {
         for entry in entries {
             let route = Route(
@@ -102,7 +102,7 @@ public struct LagReport: Equatable, Sendable {
         return self.unled[route] ?? 0 > 0 ? backlog + .unknown(heardAt: nil) : backlog
     }
 
-    /// A route without arrivals speaks for the longest window.
+    /// The window, in seconds, that a route without arrivals stands for.
     private static let longestSeconds = 60
 
     /// Whether all that arrived within a window is counted.
@@ -111,12 +111,12 @@ public struct LagReport: Equatable, Sendable {
         return self.blindUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
     }
 
-    /// One entry a route and window; a route without arrivals has one with a count of zero.
+    /// Returns one entry per route and window; a route without arrivals has one, with a zero count.
     public func entries(now: UInt64) -> [SupervisorAPI.LagEntry] {
         var entries: [SupervisorAPI.LagEntry] = []
         for route in self.routes {
             let isHeard = !self.silent.contains(route.destination)
-            // What is no longer linked has nothing to come.
+            // If both ends respond, a route without a backlog has been removed.
             let isOver = isHeard && !self.silent.contains(route.source)
             let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(heardAt: nil))
             for window in self.windows[route] ?? [Window(seconds: 0)] {

@@ -32,7 +32,7 @@ extension Telemetry {
         }
     }
 
-    /// By region, until when what its nodes measured may be missing in their answers.
+    /// Returns, by region, the time until which the nodes' lag samples may be missing.
     private func blindness(_ answers: [NodeAPI.Lag?]) -> [String: UInt64] {
         let earlier =
             self.cluster.options.admission.beginsAnew || self.processes.hosts != nil
@@ -48,13 +48,13 @@ extension Telemetry {
         return times
     }
 
-    /// What a region that cannot send has, and no other region.
+    /// Returns the data that exists only in regions that cannot replicate it.
     public func stranded() -> [SupervisorAPI.Stranded] {
         let now = self.cluster.loop.now
         return self.changes.census.stranded(now: now).map { $0.message(now: now) }
     }
 
-    /// From tables to their global indexes, within each region.
+    /// Returns the lag from tables to their global secondary indexes, within each region.
     public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
         let answers = await self.processes.poll(NodeAPI.lag)
@@ -68,7 +68,7 @@ extension Telemetry {
         }
     }
 
-    /// The regions of which no node has answered.
+    /// Returns the regions in which no node responded.
     func silent<Response>(_ answers: [Response?]) -> [String] {
         self.cluster.topology.presentRegions.filter { region in
             region.nodes.allSatisfy {

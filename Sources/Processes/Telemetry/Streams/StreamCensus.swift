@@ -1,7 +1,7 @@
 import ClusterReports
 public import ControlAPI
 
-/// The streams of all regions, put together from what the leaders of their partitions say.
+/// The streams of all regions, merged from the reports of their partitions' leaders.
 public struct StreamCensus: Sendable {
     private struct Name: Hashable, Comparable {
         var table: String
@@ -17,17 +17,17 @@ public struct StreamCensus: Sendable {
         var view = ""
         var isDeleted = false
         var isOn = false
-        /// By the latest catalog: those that serve, and those that only keep shards.
+        /// The numbers of serving and of retired partitions, according to the newest catalog.
         var partitionCount = 0
         var retiredCount = 0
         var catalogVersion: UInt64 = 0
-        /// What the leaders that answer said, by partition.
+        /// The reports of the responding leaders, by partition.
         var parts: [UInt64: NodeAPI.Streams.Partition] = [:]
 
         var isHeard: Bool { self.parts.count >= self.partitionCount + self.retiredCount }
         var openCount: Int { self.parts.values.count { $0.open != nil } }
 
-        /// Nil when a partition that nobody speaks for may make it another.
+        /// The stream's status; nil if an unreported partition could change it.
         var status: String? {
             guard self.isHeard else { return nil }
             guard self.isOn else { return self.openCount == 0 ? "DISABLED" : "DISABLING" }
@@ -35,13 +35,13 @@ public struct StreamCensus: Sendable {
             return self.openCount + closedCount >= self.parts.count ? "ENABLED" : "ENABLING"
         }
 
-        /// All that changed since is there; what came before an heir is with its parent.
+        /// The time since which all records are retained, counting those in parent partitions.
         var keptSince: UInt64? {
             let parents = self.parts.filter { $1.closed && $1.keptSinceNs != nil }
             return self.parts.filter { id, part in
                 guard part.followsParent else { return true }
                 let keys = KeySpan(from: part.range.from, to: part.range.to)
-                // That of a merge has two.
+                // A merged partition has two parents.
                 let spans = parents.filter { $0.key < id }.map {
                     KeySpan(from: $1.range.from, to: $1.range.to)
                 }
@@ -49,7 +49,7 @@ public struct StreamCensus: Sendable {
             }.compactMap { $1.keptSinceNs }.max()
         }
 
-        /// Which of the two limits makes it forget; nil when a partition may say otherwise.
+        /// The limit that trims the stream; nil if an unreported partition could change it.
         var limit: String? {
             if self.parts.values.contains(where: \.shortened) { return "size" }
             return self.isHeard ? "time" : nil
@@ -61,10 +61,10 @@ public struct StreamCensus: Sendable {
 
     public init() {}
 
-    /// Regions of which no node answers: nobody knows their streams.
+    /// The regions in which no node responds, so that their streams are unknown.
     public var silent: [String] { self.isHeard.filter { !$0.value }.keys.sorted() }
 
-    /// Takes in what a node of a region answered; nil when it did not.
+    /// Merges a node's response, which is nil if it did not respond.
     public mutating func take(_ answer: NodeAPI.Streams?, of region: String) {
         self.isHeard[region] = self.isHeard[region] == true || answer != nil
         guard let answer else { return }
@@ -72,7 +72,7 @@ public struct StreamCensus: Sendable {
             let name = Name(table: entry.table, region: region, label: entry.stream)
             var stream = self.streams[name] ?? Stream()
             stream.view = entry.view
-            // Some nodes hear of an end later than others.
+            // Some nodes learn later than others that a stream was disabled.
             stream.isOn = (self.streams[name]?.isOn ?? true) && entry.on
             stream.isDeleted = stream.isDeleted || entry.deleted
             let version = answer.catalogVersion
@@ -86,8 +86,8 @@ public struct StreamCensus: Sendable {
         }
     }
 
-    /// The open shards of a table's present stream by region: partitions with the entries that
-    /// opened them; nil for those of which nobody knows.
+    /// Returns, by region, the log entry that opened each partition's current shard of a table's
+    /// stream; nil for a region where that is unknown.
     func openShards(of table: String) -> [String: [UInt64: UInt64]?] {
         var open: [String: [UInt64: UInt64]?] = [:]
         for (name, stream) in self.streams where name.table == table && stream.isOn {
@@ -97,13 +97,13 @@ public struct StreamCensus: Sendable {
         return open
     }
 
-    /// All streams, or those of one table.
+    /// Reports all streams, or those of one table.
     public func report(of table: String?) -> SupervisorAPI.Streams {
         let streams = self.entries { name, _ in table == nil || name.table == table }
         return SupervisorAPI.Streams { ($0.streams, $0.silent) = (streams, self.silent) }
     }
 
-    /// The streams that forget changes before their time.
+    /// The streams that the size limit trims before their retention expires.
     public var shortStreams: [SupervisorAPI.Stream] { self.entries { $1.limit == "size" } }
 
     private func entries(_ isWanted: (Name, Stream) -> Bool) -> [SupervisorAPI.Stream] {

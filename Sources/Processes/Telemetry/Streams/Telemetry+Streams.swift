@@ -4,7 +4,7 @@ public import ControlAPI
 import EventLoop
 import HTTPClient
 
-/// What operators see of streams, and how they steer them.
+/// Reports streams, and rolls their shards over.
 extension Telemetry {
     public func streams() async -> StreamCensus {
         var census = StreamCensus()
@@ -15,10 +15,10 @@ extension Telemetry {
         return census
     }
 
-    /// How long shards may take to give way: longer than an election.
+    /// The timeout for a shard rollover, which is longer than an election.
     private static let rollPatience: UInt64 = 10_000_000_000
 
-    /// Has the open shards of a table's stream give way to the next, and waits until they have.
+    /// Closes the open shards of a table's stream, and waits until new ones replace them.
     public func rollShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
         -> SupervisorAPI.RolledShards
     {
@@ -58,7 +58,7 @@ extension Telemetry {
         return SupervisorAPI.RolledShards { ($0.table, $0.rolled) = (table, rolled) }
     }
 
-    /// Tells leaders of these shards until none is open any more.
+    /// Repeats the rollover request until all of these shards are closed.
     private func roll(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
     {
         var left = shards
@@ -84,7 +84,7 @@ extension Telemetry {
         }
     }
 
-    /// Tells every node of the regions, of which each knows what it leads.
+    /// Sends the request to every node of the regions; each acts on the partitions that it leads.
     private func tellToRoll(_ shards: [String: [UInt64: UInt64]]) async {
         let requests = self.processes.nodes.filter(\.answers).compactMap {
             node -> HTTPClient.Request? in

@@ -3,15 +3,15 @@ import CommandKit
 public import ControlAPI
 import EventLoop
 
-/// What all nodes together know of transactions.
+/// Merges the transaction reports of all nodes.
 ///
-/// A transaction is whole in the region that took the call. Its items go to other regions one by
-/// one, to partitions that different nodes lead: until the last is there, a reader sees a part. How
-/// long that was only the region's nodes together can tell.
+/// A transaction is atomic only in the region that executed it. Its items replicate one by one, to
+/// partitions with different leaders, and readers see a partial transaction until the last arrives.
+/// Measuring that interval takes the reports of all nodes of the destination.
 public struct TransactionCensus: Sendable {
     public typealias Report = SupervisorAPI.Transactions
 
-    /// From one region to another.
+    /// A directed pair of regions.
     public struct Way: Hashable, Comparable, Sendable {
         public var source: String
         public var destination: String
@@ -21,7 +21,7 @@ public struct TransactionCensus: Sendable {
         }
     }
 
-    /// One transaction as it came in.
+    /// The arrival of one transaction's writes in a region.
     struct Arrival {
         var began = UInt64.max
         var writes = 0
@@ -34,20 +34,20 @@ public struct TransactionCensus: Sendable {
     private var tables: [String: NodeAPI.Transactions.Table] = [:]
     private var held: [Report.Held] = []
     private var arrivals: [Way: [String: Arrival]] = [:]
-    /// By region: all parts of younger transactions were seen by some node that answers; nil where
-    /// one does not.
+    /// By region, the time since which responding nodes saw all arrivals; nil if a node does not
+    /// respond.
     private var completeSince: [String: UInt64?] = [:]
-    /// When the youngest process began to count.
+    /// When the most recently started process began counting.
     private var countedSince: UInt64?
-    /// Whatever was committed before these moments of the machine's clock has arrived.
+    /// The monotonic time before which all commits have arrived, by pair of regions.
     private let arrivedThrough: [Way: UInt64]
     private var hasForgotten = false
-    /// By region: a node showed more items of others' transactions than it remembers.
+    /// The regions in which a node has discarded records of reads of replicated transactions.
     private var hasForgottenReads: Set<String> = []
 
     /// - Parameters:
-    ///   - backlogs: what has not arrived.
-    ///   - countedAt: since when that is known, in nanoseconds of the machine's clock.
+    ///   - backlogs: the unreplicated changes.
+    ///   - countedAt: the time as of which the backlogs are known, in monotonic nanoseconds.
     public init(_ backlogs: [LagReport.Route: Backlog], countedAt: UInt64) {
         var arrived: [Way: UInt64] = [:]
         for (route, backlog) in backlogs {
@@ -62,7 +62,7 @@ public struct TransactionCensus: Sendable {
         self.arrivedThrough = arrived
     }
 
-    /// Takes what a node of a region answered; nil when it did not.
+    /// Merges a node's response, which is nil if it did not respond.
     public mutating func take(_ answer: NodeAPI.Transactions?, of region: String) {
         guard let answer else {
             self.completeSince[region] = .some(nil)
@@ -131,13 +131,13 @@ public struct TransactionCensus: Sendable {
                 apart += 1
                 reads += arrival.reads.count { first <= $0 }
             } else if first >= self.arrivedThrough[way] ?? 0 {
-                // The rest may have come to a node that has forgotten it, was started since, or
-                // does not answer; or with the first copy of a new replica.
+                // The other writes may have reached a node that has discarded them, restarted or
+                // stopped responding, or may have come with a new replica's backfill.
                 untold += 1
             }
         }
         spans.sort()
-        // The least that so many do not exceed, as in every other figure.
+        // Quantiles use the nearest-rank method, like all other metrics.
         let quantile = { (perMille: Int) -> UInt64? in
             spans.isEmpty ? nil : spans[(spans.count * perMille + 999) / 1_000 - 1] / 1_000
         }

@@ -2,26 +2,26 @@ import ClusterFiles
 import ClusterProcesses
 public import ControlAPI
 
-/// What all nodes together know of triggers.
+/// Merges the trigger reports of all nodes.
 ///
-/// Each partition's leader reads its part of a stream; a partition that nobody leads is read by
-/// nobody, and how far its trigger is behind is not known.
+/// Each partition's leader reads its part of a stream. A leaderless partition is not read, and the
+/// trigger's lag in it is unknown.
 public struct TriggerCensus {
     public struct Trigger {
         public var region: String
         public var definition: NodeAPI.Trigger
-        /// By partition.
+        /// The progress in each partition, by ID.
         public var readers: [UInt64: NodeAPI.TriggerReader] = [:]
 
-        /// Whether all is known that there is to know.
+        /// Whether the trigger is disabled or every partition has reported.
         public var isWhole: Bool {
             !self.definition.enabled || self.partitionsRead >= self.definition.partitions
         }
 
-        /// A leader that is cut off may have a successor, who knows more.
+        /// The number of current readers; an isolated leader may have a better-informed successor.
         var partitionsRead: Int { self.readers.values.count(where: \.isCurrent) }
 
-        /// Nil without readers, as for a disabled trigger.
+        /// Sums a counter; nil without readers, as for a disabled trigger.
         public func sum(_ count: (NodeAPI.TriggerReader) -> UInt64) -> UInt64? {
             self.readers.isEmpty ? nil : self.readers.values.reduce(0) { $0 + count($1) }
         }
@@ -29,7 +29,7 @@ public struct TriggerCensus {
         public var oldestAge: UInt64? { self.readers.values.compactMap(\.oldestAgeNs).max() }
         public var failures: Int? { self.readers.values.map(\.failures).max() }
 
-        /// Of the partition whose function has failed most often in a row.
+        /// The last error of the partition with the most consecutive failures.
         public var lastError: String? {
             self.readers.values.filter { $0.lastError != nil }.max { $0.failures < $1.failures }?
                 .lastError
@@ -58,7 +58,7 @@ public struct TriggerCensus {
 
     private var triggers: [String: Trigger] = [:]
 
-    /// Takes in which triggers a region has.
+    /// Adds the triggers that a region has defined.
     public mutating func take(known triggers: [NodeAPI.Trigger], of region: String) {
         for entry in triggers where self.triggers[entry.id] == nil {
             self.triggers[entry.id] = Trigger(region: region, definition: entry)
@@ -74,7 +74,7 @@ public struct TriggerCensus {
         }
     }
 
-    /// By table, region and id.
+    /// The triggers, sorted by table, region and ID.
     public var sorted: [Trigger] {
         self.triggers.values.sorted {
             ($0.definition.table, $0.region, $0.definition.id) < (
@@ -103,7 +103,7 @@ extension Telemetry {
                 report.calls.append(call)
             }
         }
-        // A region that does not answer has the triggers that it had.
+        // An unresponsive region keeps the triggers that it last reported.
         let silent = self.silent(answers)
         for account in self.changes.census.accounts where silent.contains(account.name) {
             census.take(known: account.triggers, of: account.name)

@@ -3,19 +3,19 @@ public import ControlAPI
 public import Primitives
 import Throttling
 
-/// What `atoll capacity` is told: who has used what against which limit, and who was refused.
+/// Builds the report of `atoll capacity`: consumption, limits and throttling.
 ///
-/// Units are the true ones, and a limit is where it is met here.
+/// Consumed units are unscaled, and limits are scaled as this cluster enforces them.
 public struct CapacityReport {
     public typealias Capacity = SupervisorAPI.Capacity
 
     public let summary: UsageLog.Slice
-    /// Nil while nobody is throttled.
+    /// Nil if throttling is off.
     public let scale: CapacityScale?
 
     private static let keysMax = 10
 
-    /// `GET /v1/capacity?table=T&region=R&last=SECONDS`; the regions are the cluster's.
+    /// Serves `GET /v1/capacity`; the caller has validated `regions`.
     @MainLoop
     public static func answer(
         _ request: SupervisorAPI.CapacityRequest,
@@ -48,7 +48,7 @@ public struct CapacityReport {
         }
     }
 
-    /// Without a resource it was deleted.
+    /// Reports one table or index; `resource` is nil if it was deleted.
     private func table(_ subject: UsageSubject, _ resource: CapacityResource?) -> Capacity.Table {
         let entry = self.summary.entries[subject] ?? UsageLog.Entry()
         var table = Capacity.Table()

@@ -2,11 +2,11 @@ import ControlAPI
 public import Primitives
 public import Throttling
 
-/// A table or a global index and what it may use, as its region's catalog has it.
+/// A table or global secondary index with its capacity settings, from its region's catalog.
 public struct CapacityResource: Equatable {
-    /// Of its reads or its writes, in units a second.
+    /// The read or write capacity, in units per second.
     public struct Terms: Equatable {
-        /// In force; zero on demand.
+        /// The current provisioned capacity; zero in on-demand mode.
         public var provisioned: UInt64
         var warm: UInt64
         public var maximum: UInt64?
@@ -26,7 +26,7 @@ public struct CapacityResource: Equatable {
     var tableClass: String
     public var isGlobal: Bool
     public var streamLabel: String?
-    /// The names of the attributes.
+    /// The names of the key attributes.
     public var partitionKey: [String]
     var sortKey: [String]
     public var insightRules: [String]
@@ -46,7 +46,7 @@ public struct CapacityResource: Equatable {
 
     public subscript(use: CapacityUse) -> Terms { use == .read ? self.reads : self.writes }
 
-    /// On demand what it takes before it has had a peak: it may have grown since.
+    /// Returns the limit; in on-demand mode it is the initial one, which peaks may have raised.
     func allowance(_ use: CapacityUse) -> Allowance {
         self.isOnDemand
             ? .onDemand(warm: self[use].warm, peak: 0, maximum: self[use].maximum)
@@ -55,6 +55,6 @@ public struct CapacityResource: Equatable {
 }
 
 extension CapacityScale {
-    /// What CloudWatch counts for half a unit: in a model a request stands for many.
+    /// The units that CloudWatch counts per half unit; at scale, one request stands for many.
     public var unitsPerHalfUnit: Double { Double(self.microunitsPerHalfUnit) / 1e6 }
 }

@@ -1,6 +1,6 @@
 import ControlAPI
 
-/// What is new among the errors that the gateway has answered with instead of a node.
+/// Computes the increments of the errors that the gateway itself has returned.
 struct GatewayErrors {
     private struct Row: Hashable {
         var subject: UsageSubject
@@ -11,7 +11,7 @@ struct GatewayErrors {
     private var epoch: UInt64 = 0
     private var seen: [Row: UInt64] = [:]
 
-    /// Takes the gateway's counts; an answer that was overtaken adds nothing.
+    /// Adds the increase since the last response; a stale response adds nothing.
     mutating func take(_ answer: GatewayAPI.Usage, into round: inout UsageRound) {
         guard answer.epoch >= self.epoch else { return }
         if answer.epoch > self.epoch {

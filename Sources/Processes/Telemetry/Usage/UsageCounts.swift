@@ -12,14 +12,14 @@ public struct UsageSubject: Hashable, Comparable {
     }
 }
 
-/// How many values there were, their sum, and the least and the greatest of them.
+/// The count, sum, minimum and maximum of some values.
 public struct UsageTally: Equatable {
     public private(set) var count: UInt64 = 0
     public private(set) var sum: UInt64 = 0
     public private(set) var min = UInt64.max
     public private(set) var max: UInt64 = 0
 
-    /// Adds `[count, sum, least, greatest]`.
+    /// Adds `[count, sum, minimum, maximum]`.
     public mutating func add(_ four: [UInt64]?) {
         guard let four, four.count == 4 else { return }
         self.merge(UsageTally(count: four[0], sum: four[1], min: four[2], max: four[3]))
@@ -33,7 +33,7 @@ public struct UsageTally: Equatable {
     }
 }
 
-/// Spans of time in nanoseconds, with enough of them for percentiles.
+/// Durations in nanoseconds, with a histogram for percentiles.
 public struct Durations: Equatable {
     public private(set) var tally = UsageTally()
     public private(set) var histogram = LagHistogram()
@@ -50,7 +50,7 @@ public struct Durations: Equatable {
     }
 }
 
-/// What was refused, and for which limit.
+/// The kind of a throttled request, and the limit that it exceeded.
 public struct ThrottleReason: Hashable, Sendable {
     public var use: CapacityUse
     public var cause: ThrottleCause
@@ -60,7 +60,7 @@ public struct ThrottleReason: Hashable, Sendable {
     }
 }
 
-/// Half units that were taken, and reads and writes that were refused.
+/// The consumed capacity in half units, and the throttled reads and writes.
 public struct Consumption: Equatable {
     public var reads: UInt64 = 0
     public var writes: UInt64 = 0
@@ -79,15 +79,15 @@ public struct Consumption: Equatable {
     }
 }
 
-/// How the requests of one operation have ended.
+/// The outcomes of the requests of one operation.
 public struct RequestCounts: Equatable {
     public struct Kind: Hashable {
         public var operation: String
-        /// Of a statement.
+        /// The verb of a PartiQL statement.
         public var verb: String?
     }
 
-    /// Of those that succeeded.
+    /// The latencies of successful requests.
     public private(set) var latencies = Durations()
     public private(set) var items = UsageTally()
     public private(set) var throttled: UInt64 = 0
@@ -114,29 +114,29 @@ public struct RequestCounts: Equatable {
     }
 }
 
-/// All that the nodes of a region have counted of a table or an index, in true units.
+/// The usage of a table or index, summed over a region's nodes, in unscaled units.
 public struct UsageCounts: Equatable {
-    /// In half units, as are the next two.
+    /// Read capacity in half units, the unit of `writes` and `replicated` too.
     public private(set) var reads = UsageTally()
-    /// Of clients, and of a table in its index.
+    /// Writes by clients or, for an index, by its table.
     public private(set) var writes = UsageTally()
-    /// Of other regions.
+    /// Writes replicated from other regions.
     public private(set) var replicated = UsageTally()
     public private(set) var throttles: [ThrottleReason: UInt64] = [:]
-    /// By their places in the table, from one, as they were at the time.
+    /// The consumption by partition position, from 1, as of the time of counting.
     public private(set) var partitions: [Int: Consumption] = [:]
     public private(set) var requests: [RequestCounts.Kind: RequestCounts] = [:]
     public private(set) var expired: UInt64 = 0
-    /// What calls of GetRecords have returned.
+    /// The records that GetRecords calls returned.
     public private(set) var records = UsageTally()
     public private(set) var recordBytes = UsageTally()
-    /// By the region that has sent them, as are the lags.
+    /// Replicated bytes by source region, which is also the key of `lags`.
     private(set) var receivedBytes: [String: UInt64] = [:]
     public private(set) var lags: [String: Durations] = [:]
 
     var getRecordsCalls: UInt64 { self.records.count }
 
-    /// With the verbs of statements together.
+    /// The requests by operation, with all PartiQL verbs combined.
     public var operations: [String: RequestCounts] {
         self.requests.reduce(into: [:]) {
             $0[$1.key.operation, default: RequestCounts()].merge($1.value)
@@ -151,7 +151,7 @@ public struct UsageCounts: Equatable {
         )
     }
 
-    /// Adds what a node has counted of a partition, or of the whole.
+    /// Adds a node's counts for one partition, or for the whole table or index.
     public mutating func add(cell: NodeAPI.Usage.Cell) {
         var own = UsageCounts()
         own.reads.add(cell.reads)
@@ -180,7 +180,7 @@ public struct UsageCounts: Equatable {
         self.requests[kind, default: RequestCounts()].add(row)
     }
 
-    /// Adds all but the partitions, whose places do not last.
+    /// Adds everything except the partitions, whose positions change over time.
     public mutating func merge(_ other: UsageCounts) {
         self.reads.merge(other.reads)
         self.writes.merge(other.writes)

@@ -1,11 +1,11 @@
 public import ControlAPI
 
-/// What the nodes have counted since the round before.
+/// The usage that the nodes have counted since the previous collection.
 public struct UsageRound {
     public struct Ranking: Hashable {
         public var subject: UsageSubject
         public var rule: HotKeys.Rule
-        /// The rule of Contributor Insights that was in force while they were counted.
+        /// The Contributor Insights rule that was active while the keys were counted.
         var insightRule: String?
 
         public init(subject: UsageSubject, rule: HotKeys.Rule, insightRule: String? = nil) {
@@ -13,25 +13,25 @@ public struct UsageRound {
         }
     }
 
-    /// On the wall clock, in nanoseconds.
+    /// The wall-clock time of the collection, in nanoseconds.
     public var at: UInt64
-    /// Since the round before.
+    /// The time since the previous collection.
     public var span: UInt64
-    /// Only of those that had something.
+    /// The counts of the tables and indexes that had any activity.
     public private(set) var counts: [UsageSubject: UsageCounts] = [:]
-    /// By region.
+    /// The number of user errors, by region.
     public private(set) var userErrors: [String: UInt64] = [:]
-    /// Told every ten seconds, and whenever somebody asks.
+    /// The hot keys, which are collected every ten seconds and on demand.
     public private(set) var keys: [Ranking: HotKeys] = [:]
-    /// How far the indexes are that are being added, in millionths.
+    /// The backfill progress of new indexes, in millionths.
     public private(set) var backfills: [UsageSubject: UInt64] = [:]
-    /// Nodes that run and did not answer, and tell later; or whose binary does not count.
+    /// Running nodes that did not respond and will report later, or whose binary has no counters.
     public var silent: [String] = []
-    /// Nodes that have counted something which they will never tell.
+    /// Nodes that lost counts before reporting them.
     public var lost: [String] = []
-    /// Regions of which some node has answered.
+    /// Regions in which at least one node responded.
     public var heard: Set<String> = []
-    /// Regions that have silent nodes, or have lost something.
+    /// Regions that have unresponsive nodes or lost counts.
     public var incomplete: Set<String> = []
     /// Regions whose tables or indexes may have changed.
     public var changed: Set<String> = []
@@ -41,7 +41,7 @@ public struct UsageRound {
         self.span = span
     }
 
-    /// Adds what a node has counted between two questions.
+    /// Adds the counts of one node between two polls.
     public mutating func add(page: NodeAPI.Usage.Page, of region: String) {
         if page.userErrors > 0 { self.userErrors[region, default: 0] &+= page.userErrors }
         for cell in page.cells {
