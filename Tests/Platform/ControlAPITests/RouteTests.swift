@@ -36,6 +36,16 @@ import Testing
         #expect(try self.post.decode(path: "/tables", query: [], body: later) == filter)
     }
 
+    @Test func anotherKindsOptionIsNoTypo() throws {
+        let body = Array(#"{"kind": "freeze", "target": "a", "force": false}"#.utf8)
+        let request = try SupervisorAPI.injectFault.decode(
+            path: "/v1/faults",
+            query: [],
+            body: body
+        )
+        #expect(request.spec == .freeze(.init { $0.target = "a" }))
+    }
+
     @Test func invalidRequestsNameTheirMember() {
         let typo = #"unknown field "limt"; did you mean "limit"?"#
         #expect(self.error(in: #"{"name": "t", "limt": 5}"#) == APIError(400, typo))

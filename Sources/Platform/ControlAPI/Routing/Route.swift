@@ -72,7 +72,8 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         let variant = Request.variants.first { $0.kind == json[MessageVariant.selector]?.string }
         let names = (variant?.members ?? members).map(\.name)
         let absent = names.filter { json[$0] == nil }
-        for member in json.members ?? [] where !names.contains(member.name) {
+        let known = names + Request.variants.flatMap(\.members).map(\.name)
+        for member in json.members ?? [] where !known.contains(member.name) {
             guard let meant = Suggestion.nearest(to: member.name, among: absent) else { continue }
             throw APIError(400, "unknown field \"\(member.name)\"; did you mean \"\(meant)\"?")
         }
