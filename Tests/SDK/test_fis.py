@@ -308,7 +308,10 @@ def test_run_makes_what_a_scenario_needs_and_measures_it(tmp_path):
     assert (status, report["verdict"], report["regions"]) == (0, "held", [HOME, AWAY])
     assert sorted(step["title"] for step in report["steps"] if step["kind"] == "fault") == [
         *[f"partition {HOME} ⇄ {AWAY}"] * 2, f"pause-replication {HOME} ⇄ all others of atoll-load"]
-    assert report["writes"]["late"] > 0
+    # Writes of the first half of the cut replicate only after it.
+    cut = report["faults"][0]
+    (lag,) = [figure["value"] for figure in report["figures"] if figure["name"] == "lag"]
+    assert lag > (cut["until"] - cut["from"]) / 2
     assert "buckets: skipped" in said and "no resource of type aws:s3:bucket" in said
 
 
