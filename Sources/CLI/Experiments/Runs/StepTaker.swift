@@ -118,15 +118,14 @@ import Primitives
     }
 
     /// The fault of a template's action is a step as any other.
-    private func note(_ fault: JSONValue, of action: String, origin: Nanoseconds) {
-        let (id, now) = (fault["id"]?.string ?? "", self.loop.now)
-        let text = "\(fault["title"]?.string ?? id) (\(action))"
+    private func note(_ fault: ActionFault, of action: String, origin: Nanoseconds) {
+        let (id, now) = (fault.id, self.loop.now)
+        let text = "\(fault.title) (\(action))"
         let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault(nil))
         self.progress.step(step, at: step.at)
         self.faults.append(id)
-        self.results.append(
-            StepResult(step: step, begunAt: now, proof: fault["measurements"] ?? [], fault: id)
-        )
+        let proof = JSONValue(encoding: fault.measurements)
+        self.results.append(StepResult(step: step, begunAt: now, proof: proof, fault: id))
     }
 
     /// Stops the experiments of templates; their steps end when these have healed all.

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import FISService
 import JSON
@@ -40,7 +41,7 @@ import Primitives
     func stop() { self.isUnwanted = true }
 
     /// `onFault` hears of each fault once: its action, and its `id`, `title` and `measurements`.
-    func run(onFault: (String, JSONValue) -> Void) async throws(ClusterError) -> Outcome {
+    func run(onFault: (String, ActionFault) -> Void) async throws(ClusterError) -> Outcome {
         guard self.cluster.state.regions.contains(where: { $0.name == self.region }) else {
             throw ClusterError("the cluster has no region \(self.region)", hint: "")
         }
@@ -159,14 +160,15 @@ import Primitives
 
     private func follow(
         _ id: String,
-        _ onFault: (String, JSONValue) -> Void
+        _ onFault: (String, ActionFault) -> Void
     ) async throws(ClusterError) -> Outcome {
         var hasStopped = false
         var faults: Set<String> = []
         while true {
             let experiment = try await self.ask("GET", "/experiments/\(id)")["experiment"] ?? .null
             for action in experiment["actions"]?.members ?? [] {
-                if let fault = action.value["atollFault"], faults.insert(action.name).inserted {
+                let fault = try? action.value["atollFault"]?.decoded(as: ActionFault.self)
+                if let fault, faults.insert(action.name).inserted {
                     self.faultCount += 1
                     onFault(action.name, fault)
                 }

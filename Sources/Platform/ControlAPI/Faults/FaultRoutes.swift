@@ -110,6 +110,14 @@ public struct FaultStatus: Message {
     }
 }
 
+/// The fault that an FIS action has started, which is the action's `atollFault` member.
+public struct ActionFault: Message {
+    public var id = ""
+    public var title = ""
+    public var measurements: [Measurement] = []
+    public init() {}
+}
+
 public struct FaultList: Message {
     public var faults: [FaultStatus] = []
     public init() {}

@@ -159,10 +159,12 @@ import Primitives
                 self.injectors[region]?.wants(action) == true
             }
             self.faults.append((region, action, fault))
-            news = .injected([
-                "id": .string(fault.name), "title": .string(fault.fault.title),
-                "measurements": .array((fault.proof ?? []).map(JSONValue.init(encoding:))),
-            ])
+            let started = ActionFault {
+                ($0.id, $0.title, $0.measurements) = (
+                    fault.name, fault.fault.title, fault.proof ?? []
+                )
+            }
+            news = .injected(JSONValue(encoding: started))
         } catch {
             news = .refused(error.message)
         }
