@@ -57,7 +57,7 @@ def code(text):
     for language, block in BLOCK.findall(text):
         if block.startswith("$ "):
             yield from PROMPT.findall(block)
-        elif language in ("", "sh") and "▶" not in block:
+        elif language in ("", "sh") and not re.search("▶|┌", block):
             yield from block.replace("\\\n", " ").splitlines()
     for span in re.findall(r"`([^`]+)`", BLOCK.sub("", text)):
         yield " ".join(span.replace("\\|", "|").split())
