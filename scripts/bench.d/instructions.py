@@ -178,7 +178,7 @@ def run(settings):
     forwarded = files["PutItem, forwarded"]
     if not forwarded:
         raise BenchError("the binary does not say what its files are: build it with debug information")
-    targets = collections.Counter(file.partition("/")[0] for file in forwarded)
+    targets = collections.Counter(file.split("/")[1] for file in forwarded)
     print("  files of a forwarded PutItem: "
           + ", ".join(f"{target} {count}" for target, count in targets.most_common()))
     verdict = Targets()

@@ -130,8 +130,9 @@ public final class JournalDirectory: SegmentFiles {
         // holds the node up for tenths of a second. So a page that is new to it is written whole.
         let lastPage = (end - 1) / Self.pageBytes * Self.pageBytes
         let head = max(0, lastPage - offset)
-        var tail = [UInt8](bytes[head...])
-        tail += repeatElement(0, count: lastPage + Self.pageBytes - end)
+        // Appending `repeatElement` can link to a size-optimized copy that writes single bytes.
+        var tail = [UInt8](repeating: 0, count: lastPage + Self.pageBytes - offset - head)
+        tail.withUnsafeMutableBytes { $0.copyMemory(from: .init(rebasing: bytes[head...])) }
         try self.put(number, at: offset, UnsafeRawBufferPointer(rebasing: bytes[..<head]))
         try tail.withUnsafeBufferPointer { (tail) throws(StoreError) in
             try self.put(number, at: offset + head, UnsafeRawBufferPointer(tail))
