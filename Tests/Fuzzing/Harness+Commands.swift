@@ -1,5 +1,7 @@
+import ControlAPI
 import DataCommands
 import Experiments
+import FaultModel
 import Foundation
 import JSON
 import ObjectStore

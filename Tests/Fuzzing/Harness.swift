@@ -1,6 +1,7 @@
 import Foundation
 import HTTP
 import JSON
+import Primitives
 
 /// One way in from the outside: bytes go to a parser, and what comes out is held to its promises.
 package struct Harness: Sendable {

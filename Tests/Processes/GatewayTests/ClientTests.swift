@@ -1,6 +1,7 @@
 import EventLoop
 import Gateway
 import HTTP
+import JSON
 import TestSupport
 import Testing
 
