@@ -270,18 +270,24 @@ let aws = folder(
         ),
         tests(
             "AutoScalingServiceTests",
-            ["AWSProtocols", "AutoScalingService", "CloudWatchService", "JSON", "Primitives"]
+            [
+                "AWSProtocols", "AutoScalingService", "CloudWatchService", "JSON", "JSONArguments",
+                "Primitives",
+            ]
         ),
-        tests("BackupServiceTests", ["BackupService", "JSON", "Primitives"]),
+        tests("BackupServiceTests", ["BackupService", "JSON", "JSONArguments", "Primitives"]),
         tests(
             "CloudWatchServiceTests",
-            ["AWSProtocols", "CloudWatchService", "JSON", "Primitives"]
+            ["AWSProtocols", "CloudWatchService", "JSON", "JSONArguments", "Primitives"]
         ),
         tests("DNSFailoverTests", ["DNSFailover", "Primitives"]),
         tests("DaxControlTests", ["AWSProtocols", "DaxControl", "JSON", "Primitives"]),
         tests("DaxCoreTests", ["DataModel", "DaxCore", "DynamoAPI", "Primitives"]),
         tests("DaxWireTests", ["DataModel", "DaxWire", "DynamoAPI", "Primitives"]),
-        tests("FISServiceTests", ["AWSProtocols", "FISService", "JSON", "Primitives"]),
+        tests(
+            "FISServiceTests",
+            ["AWSProtocols", "FISService", "JSON", "JSONArguments", "Primitives"]
+        ),
         tests("IAMPolicyTests", ["IAMPolicy", "JSON", "Primitives"], fixtures: ["Cases"]),
         tests("KMSServiceTests", ["AWSProtocols", "JSON", "KMSService", "Primitives"]),
         tests("PricingTests", ["JSON", "Pricing"]),
@@ -682,6 +688,12 @@ let sharedTests: [Target] = [
         dependencies: ["EventLoop", "HTTP", "JSON"],
         path: "Tests/TestSupport",
         swiftSettings: settings
+    ),
+    .target(
+        name: "JSONArguments",
+        dependencies: ["JSON"],
+        path: "Tests/JSONArguments",
+        swiftSettings: testSettings
     ),
     .target(
         name: "Fuzzing",

@@ -2,6 +2,7 @@ import AWSProtocols
 import AutoScalingService
 import CloudWatchService
 import JSON
+import JSONArguments
 import Testing
 
 @Suite("UpdateTableReplicaAutoScaling") struct ReplicaTests {

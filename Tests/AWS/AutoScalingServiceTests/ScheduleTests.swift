@@ -1,6 +1,7 @@
 import AWSProtocols
 import AutoScalingService
 import JSON
+import JSONArguments
 import Primitives
 import Testing
 

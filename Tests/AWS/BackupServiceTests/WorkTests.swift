@@ -1,5 +1,6 @@
 import BackupService
 import JSON
+import JSONArguments
 import Primitives
 import Testing
 

@@ -1,6 +1,7 @@
 import AWSProtocols
 import CloudWatchService
 import JSON
+import JSONArguments
 import Primitives
 import Testing
 

@@ -1,5 +1,6 @@
 import FISService
 import JSON
+import JSONArguments
 import Testing
 
 @Suite("Calls, and what they refuse") struct CallTests {
