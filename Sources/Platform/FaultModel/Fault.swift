@@ -304,6 +304,12 @@ public struct Fault: Sendable {
         throws(FaultError)
     {
         let (region, topology) = (try targets.region(options.region), targets.topology)
+        guard options.operations == nil, options.table == nil, options.sharePpm == nil else {
+            throw FaultError(
+                "region-down cannot be limited to operations, a table or a share of requests",
+                hint: "Use the endpoint fault with the shape errors."
+            )
+        }
         let nodes = try targets.nodes(options.region)
         let others = topology.presentNodes.map { Int($0.id.index) }.filter { !nodes.contains($0) }
         let outage = try Outage(

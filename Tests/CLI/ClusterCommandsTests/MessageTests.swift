@@ -28,6 +28,14 @@ import Topology
         #expect(unknown.message == "unknown target all")
     }
 
+    @Test("a region outage rejects a selector instead of failing every request")
+    func selectors() throws {
+        let error = try self.error([
+            "kind": "region-down", "region": "us-east-1", "shape": "errors", "table": "orders",
+        ])
+        #expect(error.hint == "Use the endpoint fault with the shape errors.")
+    }
+
     @Test("an option of another shape is answered with the whole command")
     func shapes() throws {
         let late = try self.error([
