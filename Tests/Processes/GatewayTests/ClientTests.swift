@@ -276,7 +276,8 @@ import Testing
             )
             #expect(world.wait { client.answers.count == 1 })
             #expect(client.answers[0].status == 400)
-            #expect(client.answers[0].body.contains("600000000"))
+            let expected = UInt64(latency) == nil ? "must be a whole number" : "600000000"
+            #expect(client.answers[0].body.contains(expected))
         }
     }
 }
