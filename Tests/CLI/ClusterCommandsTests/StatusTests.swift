@@ -103,8 +103,9 @@ private struct Region {
     @Test("a disk is called well by its own node only")
     func disks() {
         let lines = Region(leads: [nil, nil, [:]], wiped: [1]).lines
-        let rows = lines.filter { $0.contains("r-") }.map { $0.split(separator: /\s{2,}/) }
-        #expect(rows.map { $0.dropLast().last } == ["–", "erased", "ok"], "\(lines)")
+        let rows = lines.filter { $0.contains("r-") }.map { $0.replacing(" µs", with: "") }
+        let disks = rows.map { $0.split(separator: " ").suffix(2) }
+        #expect(disks.map(\.first) == ["–", "erased", "ok"], "\(lines)")
     }
 
     @Test("a region whose clients are not served is down, however well its nodes are")

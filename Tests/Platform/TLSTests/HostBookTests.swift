@@ -4,8 +4,6 @@ import Testing
 
 @Suite("Connections between hosts")
 struct HostBookTests {
-    private static let message = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 % 251) }
-
     /// A loop to which a free port is one of `host`, and that port.
     private static func loop(host: String) throws -> (EventLoop, UInt16) {
         // Below those that the kernel hands out. It stays bound at another address of this machine,
@@ -22,6 +20,8 @@ struct HostBookTests {
 
     @Test("a host is found by its name, and all that is written arrives, both ways")
     func echo() throws {
+        // Built before the loop runs, because it can take longer than a handshake may.
+        let message = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 % 251) }
         let (loop, port) = try Self.loop(host: "localhost")
         _ = try loop.listen(port: port) { connection in
             #expect(connection.caller == .own)
@@ -33,13 +33,15 @@ struct HostBookTests {
             #expect(connection.distance != nil)
             connection.onRead = {
                 heard += $0
-                if heard.count == Self.message.count { loop.stop() }
+                if heard.count == message.count { loop.stop() }
             }
             connection.onClose = { _ in loop.stop() }
-            connection.write(Self.message)
+            connection.write(message)
         }
         loop.run()
-        #expect(heard == Self.message)
+        // Comparing inside `#expect` would compute the difference of megabytes on a failure.
+        let isIntact = heard == message
+        #expect(isIntact, "\(heard.count) of \(message.count) bytes arrived")
     }
 
     @Test("who has another key is told so, and the listener hears of nobody")
