@@ -22,7 +22,7 @@ public class GroupReplica {
     @exclusivity(unchecked) final var incoming: IncomingSnapshot?
     /// Peers for which the log is kept behind their snapshots.
     @exclusivity(unchecked) final var refills: [Refill] = []
-    /// Snapshots that were installed here, or begun and given up: each makes the replica anew.
+    /// Counts the snapshots that were installed or abandoned here; each resets the replica.
     @exclusivity(unchecked) public internal(set) final var installs: UInt32 = 0
     /// It has led in some term since the node started.
     @exclusivity(unchecked) final var hasLed = false

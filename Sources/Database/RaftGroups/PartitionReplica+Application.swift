@@ -10,7 +10,7 @@ extension PartitionReplica {
         _ proposal: Proposal,
         _ turn: inout Turn
     ) throws(ProposalError) -> LogIndex {
-        // Behind the end of a table its log tells of nothing but streams.
+        // After a table is deleted, its log holds only entries about streams.
         guard !self.isSealed || proposal.isOfStreams else { throw .notLeader(hint: nil) }
         guard self.partition.pending.stage == .open || self.partition.admits(proposal) else {
             throw .notLeader(hint: nil)
