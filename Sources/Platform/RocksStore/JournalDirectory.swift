@@ -12,15 +12,16 @@ public final class JournalDirectory: SegmentFiles {
     /// Open files: the newest, and those that a slow reader is in.
     private static let openMax = 8
     private static let pageBytes = 4_096
+    private static let zeroPage = [UInt8](repeating: 0, count: JournalDirectory.pageBytes)
 
     private let path: String
     /// Whether new files, too, must survive a power cut.
     private let isSynced: Bool
-    private var open: [(number: UInt64, descriptor: Int32)] = []
+    @exclusivity(unchecked) private var open: [(number: UInt64, descriptor: Int32)] = []
     private var spares: [String] = []
     /// How far the newest segment was written, if this process has made it.
-    private var newest: (number: UInt64, end: Int)?
-    private var space: SpaceWatch
+    @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
+    @exclusivity(unchecked) private var space: SpaceWatch
     private let disposal = Disposal()
     @exclusivity(unchecked) public var fault = DiskFault()
 
@@ -128,18 +129,33 @@ public final class JournalDirectory: SegmentFiles {
         guard let newest, newest.number == number, end > newest.end else {
             return try self.put(number, at: offset, bytes)
         }
-        // To write a part of a page the system first reads it, and while the disk is busy that
-        // holds the node up for tenths of a second. So a page that is new to it is written whole.
-        let lastPage = (end - 1) / Self.pageBytes * Self.pageBytes
-        let head = max(0, lastPage - offset)
-        // Appending `repeatElement` can link to a size-optimized copy that writes single bytes.
-        var tail = [UInt8](repeating: 0, count: lastPage + Self.pageBytes - offset - head)
-        tail.withUnsafeMutableBytes { $0.copyMemory(from: .init(rebasing: bytes[head...])) }
-        try self.put(number, at: offset, UnsafeRawBufferPointer(rebasing: bytes[..<head]))
-        try tail.withUnsafeBufferPointer { (tail) throws(StoreError) in
-            try self.put(number, at: offset + head, UnsafeRawBufferPointer(tail))
+        // The kernel reads a page before it writes a part of it, which can take tenths of a second
+        // on a busy disk. The first write to a page therefore fills it with zeros to its end.
+        let padded = (end + Self.pageBytes - 1) / Self.pageBytes * Self.pageBytes
+        let descriptor = try self.descriptor(number)
+        try Self.zeroPage.withUnsafeBufferPointer { (page) throws(StoreError) in
+            let zeros = UnsafeRawBufferPointer(start: page.baseAddress, count: padded - end)
+            let written = Self.writeBoth(bytes, zeros, to: descriptor, at: offset)
+            if written == padded - offset { return }
+            // After a short or failed write, `put` completes it or reports the error.
+            try self.put(number, at: offset, bytes)
+            try self.put(number, at: end, zeros)
         }
-        self.newest = (number, lastPage + Self.pageBytes)
+        self.newest = (number, padded)
+    }
+
+    /// Writes two buffers with one system call, and returns the result of `pwritev`.
+    private static func writeBoth(
+        _ first: UnsafeRawBufferPointer,
+        _ second: UnsafeRawBufferPointer,
+        to descriptor: Int32,
+        at offset: Int
+    ) -> Int {
+        withUnsafeTemporaryAllocation(of: iovec.self, capacity: 2) { parts in
+            parts[0] = iovec(iov_base: .init(mutating: first.baseAddress), iov_len: first.count)
+            parts[1] = iovec(iov_base: .init(mutating: second.baseAddress), iov_len: second.count)
+            return pwritev(descriptor, parts.baseAddress, 2, off_t(offset))
+        }
     }
 
     private func put(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
