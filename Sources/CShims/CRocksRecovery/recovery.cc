@@ -4,6 +4,8 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 
+#include <unistd.h>
+
 #include <atomic>
 #include <cstring>
 
@@ -31,11 +33,25 @@ class ResumableErrors : public EventListener {
   }
 };
 
+// Lowers the priority of each thread that flushes. RocksDB itself offers only nice 19, which on a
+// busy machine starves flushes until writes stall.
+class LowFlushPriority : public EventListener {
+ public:
+  const char *Name() const override { return "AtollLowFlushPriority"; }
+
+  void OnFlushBegin(DB *, const FlushJobInfo &) override {
+    // On Linux, nice() affects only the calling thread. A failure leaves the priority as it is.
+    [[maybe_unused]] thread_local const int priority = nice(5);
+  }
+};
+
 }  // namespace
 
 void atoll_allow_resume(void *options) {
   // A rocksdb_options_t is a struct around Options. The C interface has no listeners.
-  static_cast<Options *>(options)->listeners.push_back(std::make_shared<ResumableErrors>());
+  auto &listeners = static_cast<Options *>(options)->listeners;
+  listeners.push_back(std::make_shared<ResumableErrors>());
+  listeners.push_back(std::make_shared<LowFlushPriority>());
 }
 
 void atoll_resume(void *database) {

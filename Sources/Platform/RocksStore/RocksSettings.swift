@@ -20,6 +20,12 @@ public struct RocksSettings: Sendable {
     /// With them all files are encrypted.
     public var keys: Keychain?
 
+    /// The size at which newly written keys go to the memtable: 64 KB by default.
+    ///
+    /// Inserting them takes well under a millisecond. Like the memtable's size, it differs between
+    /// nodes, so that replicas do not all insert at the same moment.
+    var batchBytes: Int { self.memtableBytes / 256 }
+
     public init(keys: Keychain? = nil) { self.keys = keys }
 
     /// Settings of one of many nodes on a machine: memtables differ in size by up to a quarter, so

@@ -51,9 +51,9 @@ extension RocksStore {
     // MARK: Iteration
 
     /// What RocksDB does not take, while it has no space to flush: iterators get it beside.
-    private func unwritten() -> WriteBehind {
+    private func unwritten() -> [RowCache.Change] {
         try? self.writeOut()
-        return self.behind
+        return self.cache.hasChanges ? self.cache.changes : []
     }
 
     private func scan(
@@ -91,7 +91,7 @@ extension RocksStore {
 struct Snapshot {
     let id: SnapshotID
     let view: OpaquePointer
-    let behind: WriteBehind
+    let behind: [RowCache.Change]
 }
 
 /// Changes that RocksDB has not taken, laid over what it has.
@@ -99,8 +99,8 @@ final class Overlay {
     private let changes = rocksdb_writebatch_wi_create(0, 1)
 
     /// The iterator knows no bounds of its own for them.
-    init(_ behind: WriteBehind, over database: Database, _ lower: [UInt8], _ upper: [UInt8]) {
-        for (key, value) in behind.changes
+    init(_ behind: [RowCache.Change], over database: Database, _ lower: [UInt8], _ upper: [UInt8]) {
+        for (key, value) in behind
         where !key.bytes.lexicographicallyPrecedes(lower)
             && key.bytes.lexicographicallyPrecedes(upper)
         {

@@ -10,14 +10,13 @@ public final class RocksStore: ItemStore {
     public let identity: StoreIdentity
     let settings: RocksSettings
     /// Nil when closed.
-    private(set) var database: Database?
-    private var pending = PendingChanges()
-    private(set) var behind = WriteBehind()
-    private var recent = RecentReads()
+    @exclusivity(unchecked) private(set) var database: Database?
+    @exclusivity(unchecked) private var pending = PendingChanges()
+    @exclusivity(unchecked) private(set) var cache = RowCache()
     /// The last turn that was committed.
-    private var turn: UInt64 = 0
+    @exclusivity(unchecked) private var turn: UInt64 = 0
     /// About how much of the tables on disk lies in ranges that were deleted.
-    private var deletedBytes = 0
+    @exclusivity(unchecked) private var deletedBytes = 0
     /// Written since the first of them: RocksDB may have replaced as much of it by itself.
     private var bytesSinceDeletion = 0
     private let batch: RocksBatch
@@ -79,6 +78,7 @@ public final class RocksStore: ItemStore {
     public func close() {
         // What cannot be written is in the journal.
         try? self.writeOut()
+        self.cache.evictClean()
         self.releaseSnapshots()
         self.database = nil
     }
@@ -91,20 +91,20 @@ public final class RocksStore: ItemStore {
     // MARK: Reading
 
     public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
-        let value = try self.latest(StoredKey(space, key))
+        let value = try self.latest(space, key)
         self.bytesRead &+= UInt64(value?.count ?? 0)
         return value
     }
 
-    private func latest(_ key: StoredKey) throws(StoreError) -> [UInt8]? {
-        if !self.behind.isEmpty, let value = self.behind.value(key) { return value }
-        if let value = self.recent.value(key) { return value }
+    private func latest(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+        if let value = self.cache.value(space, key) { return value }
         let database = try self.opened()
-        var value = try key.value(in: database.pointer, self.pointReads)
-        if let values = database.values, let sealed = value {
-            value = try values.open(sealed, at: key)
+        let stored = StoredKey(space, key)
+        guard var value = try stored.value(in: database.pointer, self.pointReads) else {
+            return nil
         }
-        self.recent.keep(key, value)
+        if let values = database.values { value = try values.open(value, at: stored) }
+        self.cache.keep(space, key, as: stored, value)
         return value
     }
 
@@ -113,10 +113,10 @@ public final class RocksStore: ItemStore {
     public var pendingBytes: Int { self.pending.byteCount }
 
     public func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
-        self.pending.put(space, key, value)
+        self.pending.set(space, key, value)
     }
 
-    public func delete(_ space: Space, _ key: [UInt8]) { self.pending.delete(space, key) }
+    public func delete(_ space: Space, _ key: [UInt8]) { self.pending.set(space, key, nil) }
 
     public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
         self.pending.deleteRange(space, from, to)
@@ -131,13 +131,21 @@ public final class RocksStore: ItemStore {
         if self.pending.hasRanges {
             try self.writeOut()
             try self.writePending(of: turn)
+            self.cache.evictClean()
         } else {
-            self.behind.take(self.pending)
+            for case .set(let space, let key, let value) in self.pending.changes {
+                self.cache.set(space, key, value)
+            }
         }
-        self.recent.forget(self.pending)
         self.turn = turn
         self.pending.clear()
-        if self.behind.isFull { try self.writeOut() }
+        if self.cache.isFull {
+            try self.writeOut()
+        } else if self.cache.coldBytes > self.settings.batchBytes {
+            // While the cache has room, a failure only postpones the write until the next batch.
+            self.cache.coldBytes = 0
+            try? self.writeOut()
+        }
     }
 
     /// Ranges concern keys that only RocksDB knows: the batch goes there as it is.
@@ -146,8 +154,8 @@ public final class RocksStore: ItemStore {
         self.batch.clear()
         for change in self.pending.changes {
             switch change {
-            case .put(let key, let value): self.batch.put(key, database.stored(value, at: key))
-            case .delete(let key): self.batch.delete(key)
+            case .set(let space, let key, let value):
+                self.addToBatch(StoredKey(space, key), value, for: database)
             case .deleteRange(let from, let to): self.batch.deleteRange(from, to)
             }
         }
@@ -159,22 +167,20 @@ public final class RocksStore: ItemStore {
 
     /// Gives RocksDB what was committed.
     func writeOut() throws(StoreError) {
-        if self.behind.isEmpty { return }
-        try self.writeBehind()
+        if self.cache.hasChanges { try self.writeBehind() }
     }
 
     private func writeBehind() throws(StoreError) {
         let database = try self.opened()
         self.batch.clear()
-        for (key, value) in self.behind.inOrder {
-            if let value {
-                self.batch.put(key, database.stored(value, at: key))
-            } else {
-                self.batch.delete(key)
-            }
-        }
+        for (key, value) in self.cache.changes { self.addToBatch(key, value, for: database) }
         try self.write(of: self.turn)
-        self.behind.clear()
+        self.cache.markClean()
+    }
+
+    private func addToBatch(_ key: StoredKey, _ value: [UInt8]?, for database: Database) {
+        guard let value else { return self.batch.delete(key) }
+        self.batch.put(key, database.stored(value, at: key))
     }
 
     private func write(of turn: UInt64) throws(StoreError) {
@@ -224,7 +230,7 @@ public final class RocksStore: ItemStore {
     /// Flushed memtables and evicted blocks otherwise stay with the allocator, because live cache
     /// blocks lie between them: about 10 MB under steady writes, and 25 MB after a burst.
     public func trimMemory() {
-        self.recent.clear()
+        self.cache.evictClean()
         atoll_trim_memory()
     }
 

@@ -3,7 +3,7 @@ import Glibc
 import PartitionStore
 
 /// A key as RocksDB has it: the space's byte, then the key.
-struct StoredKey: Hashable, Comparable {
+struct StoredKey: Comparable {
     let bytes: [UInt8]
 
     init(_ space: Space, _ key: [UInt8]) {
@@ -47,7 +47,12 @@ struct StoredKey: Hashable, Comparable {
         return order == 0 ? one.bytes.count < other.bytes.count : order < 0
     }
 
-    func hash(into hasher: inout Hasher) {
-        self.bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+    /// Returns whether this equals `StoredKey(space, key)`, without allocating that.
+    func matches(_ space: Space, _ key: [UInt8]) -> Bool {
+        guard self.bytes.count == key.count + 1, self.bytes[0] == space.rawValue else {
+            return false
+        }
+        return key.isEmpty
+            || self.bytes.withUnsafeBytes { memcmp($0.baseAddress! + 1, key, key.count) == 0 }
     }
 }
