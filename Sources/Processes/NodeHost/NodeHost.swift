@@ -223,8 +223,10 @@ public final class NodeHost {
                 afterNanoseconds: NodeTiming.tick,
                 everyNanoseconds: NodeTiming.tick
             ) { [unowned self] in self.tick() }
+            // Each node has its own phase, so that the nodes of a machine do not flush together.
+            let phase = UInt64(self.member.id.index) * 618 % 1_000
             self.loop.timer(
-                afterNanoseconds: Self.trimInterval,
+                afterNanoseconds: Self.trimInterval - Self.trimInterval / 1_000 * phase,
                 everyNanoseconds: Self.trimInterval
             ) { [unowned self] in self.reclaimResources() }
             self.loop.onTurnEnd = { [unowned self] in self.endTurn() }
