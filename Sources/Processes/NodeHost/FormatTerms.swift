@@ -1,4 +1,3 @@
-import NodeCore
 public import Primitives
 
 /// What a node tells others of its formats, and on which terms it takes their streams.
@@ -33,10 +32,5 @@ public struct FormatTerms {
         guard self.raise(format) else { return false }
         self.own.written = format
         return true
-    }
-
-    /// The format that was agreed on by what a dialled node has answered so far.
-    func agreed(by answer: [UInt8]) -> UInt16? {
-        FrameFormat.formats(inAnswer: answer).flatMap(self.own.agreed)
     }
 }

@@ -5,13 +5,13 @@ import TLS
 
 /// One stream that another node dialled, cut into frames.
 final class InboundStream {
-    private var stream: SecureStream
-    private var reader: FrameReader
-    private var isAnnounced = false
+    @exclusivity(unchecked) private var stream: SecureStream
+    @exclusivity(unchecked) private var reader: FrameReader
+    @exclusivity(unchecked) private var isAnnounced = false
     /// A frame was dropped, so the stream may not go on once the link is whole again.
     var hasDropped = false
     /// Nothing of this stream is delivered any more.
-    var isClosed = false
+    @exclusivity(unchecked) var isClosed = false
 
     init(connection: TCPConnection, hello: [UInt8], tls: TLSContext?) {
         self.stream = SecureStream(connection)
@@ -35,7 +35,7 @@ final class InboundStream {
 
     /// True once, when the sender has become known.
     func announce() -> Bool {
-        guard self.sender != nil, !self.isAnnounced else { return false }
+        guard !self.isAnnounced, self.sender != nil else { return false }
         self.isAnnounced = true
         return true
     }

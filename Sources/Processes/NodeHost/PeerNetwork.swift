@@ -34,7 +34,7 @@ public final class PeerNetwork {
     private let selfID: NodeID
     private let clusterKey: UInt64
     private let tls: TLSContext?
-    public private(set) var terms: FormatTerms
+    @exclusivity(unchecked) public private(set) var terms: FormatTerms
     /// How often a stream of a known sender was closed for what came on it, and why last.
     private(set) var refusals: (count: Int, last: String?) = (0, nil)
     private var ports: [UInt16]
@@ -44,11 +44,11 @@ public final class PeerNetwork {
     private let changed: (Event) -> Void
     private let report: (String) -> Void
     private var reported: Set<String> = []
-    private var outgoing: [Outgoing]
+    @exclusivity(unchecked) private var outgoing: [Outgoing]
     private var incoming: [InboundStream] = []
-    private var links: [Link]
-    private var delayed = DelayQueue()
-    private var alarm: LoopAlarm?
+    @exclusivity(unchecked) private var links: [Link]
+    @exclusivity(unchecked) private var delayed = DelayQueue()
+    @exclusivity(unchecked) private var alarm: LoopAlarm?
     private var listener: TCPListener?
     private var isSuspended = false
     /// When the message being delivered entered its link: from another host, at its arrival.
@@ -63,7 +63,11 @@ public final class PeerNetwork {
         var isCut = false
         var hasDropped = false
         /// What the other node has said of its formats so far.
-        var answer: [UInt8] = []
+        var answer: [UInt8] = [] {
+            didSet { self.formats = FrameFormat.formats(inAnswer: self.answer) }
+        }
+        /// The decoded answer; nil until it is complete.
+        private(set) var formats: Formats?
     }
 
     /// - Parameters:
@@ -159,7 +163,7 @@ public final class PeerNetwork {
 
     /// The format that was agreed on for the stream to a node; nil until the node has taken it.
     public func format(with node: NodeID) -> UInt16? {
-        self.terms.agreed(by: self.outgoing[Int(node.index)].answer)
+        self.outgoing[Int(node.index)].formats.flatMap { self.terms.own.agreed(with: $0) }
     }
 
     /// The round trip of the real network to a node on another host; nil without a stream.
@@ -177,22 +181,20 @@ public final class PeerNetwork {
         let slot = Int(node.index)
         guard let stream = self.outgoing[slot].stream else { return }
         let connection = stream.tcp
+        let format = self.format(with: node) ?? 0
         // A kind that the node does not know would break the stream.
-        if let first = message.firstFormat, first > self.format(with: node) ?? 0 { return }
+        if format < Formats.own.newest, let first = message.firstFormat, first > format { return }
         guard !self.outgoing[slot].isCut else {
             self.outgoing[slot].hasDropped = true
             return
         }
-        guard connection.pendingBytes < Self.outboundBytesMax else {
-            connection.abort()
-            return
-        }
-        var message = message
-        if let undated = message.undated, self.format(with: node) ?? 0 < Formats.backups {
-            message = undated
-        }
-        if connection.pendingBytes > Self.itemsBytesMax {
-            message = message.withoutItems(of: self.selfID)
+        let backlog = connection.pendingBytes
+        guard backlog < Self.outboundBytesMax else { return connection.abort() }
+        guard format >= Formats.backups, backlog <= Self.itemsBytesMax else {
+            // Only an old or congested peer needs a changed copy of the message.
+            var reduced = format < Formats.backups ? message.undated ?? message : message
+            if backlog > Self.itemsBytesMax { reduced = reduced.withoutItems(of: self.selfID) }
+            return stream.write { FrameFormat.append(reduced, sentAt: sentAt, to: &$0) }
         }
         stream.write { FrameFormat.append(message, sentAt: sentAt, to: &$0) }
     }
@@ -323,8 +325,8 @@ public final class PeerNetwork {
 
     /// Those that may not read what this node holds from now on get another hello.
     private func greetAgain() {
-        for stream in self.outgoing where self.terms.agreed(by: stream.answer) == nil {
-            stream.connection?.abort()
+        for slot in self.outgoing.indices where self.format(with: NodeID(UInt16(slot))) == nil {
+            self.outgoing[slot].connection?.abort()
         }
     }
 
@@ -347,7 +349,7 @@ public final class PeerNetwork {
         }
         guard at > now else {
             // The alarm may come later than this: what was held for its time goes first.
-            if let next = self.delayed.nextAt, next <= now { self.deliverDue() }
+            if let next = self.delayed.nextAt, next <= now { self.deliverFrames(dueAt: now) }
             guard !stream.isClosed else { return }
             self.enteredAt = sentAt
             self.deliver(frame.bytes, sender, now, stream)
@@ -403,8 +405,17 @@ public final class PeerNetwork {
         alarm.arm(at: instant.nanoseconds)
     }
 
+    /// Handles the alarm: delivers the frames that are due, and sets it for the next one.
     private func deliverDue() {
-        let now = self.now
+        self.deliverFrames(dueAt: self.now)
+        guard self.delayed.nextAt != nil else { return }
+        // Frames that became due meanwhile join this turn, which saves an alarm and a commit.
+        self.deliverFrames(dueAt: self.now)
+        if let next = self.delayed.nextAt { self.wake(at: next) }
+    }
+
+    /// Delivers waiting frames without touching the alarm, which is never set later than the first.
+    private func deliverFrames(dueAt now: Instant) {
         while let frame = self.delayed.popDue(now: now) {
             guard let sender = frame.stream.sender, !frame.stream.isClosed else { continue }
             if self.links[Int(sender.index)].settings.isCut {
@@ -414,7 +425,6 @@ public final class PeerNetwork {
                 self.deliver(frame.bytes, sender, now, frame.stream)
             }
         }
-        if let next = self.delayed.nextAt { self.wake(at: next) }
     }
 
     // MARK: A disk that refuses
