@@ -36,11 +36,16 @@ public final class LoopAlarm: LoopHandle {
     override func didClose() { Glibc.close(self.descriptor) }
 
     fileprivate func fired() {
+        if let deadline = self.deadline {
+            // It may have been re-armed between the wake-up and this callback.
+            guard deadline <= uv_hrtime() &+ self.state.origin else { return }
+            self.deadline = nil
+            self.body()
+        }
+        // Re-arming clears the expiration too, which saves this system call.
+        guard self.deadline == nil else { return }
         var expirations: UInt64 = 0
-        // Nothing to read: it was re-armed between the wake-up and this callback.
-        guard read(self.descriptor, &expirations, 8) == 8 else { return }
-        self.deadline = nil
-        self.body()
+        _ = read(self.descriptor, &expirations, 8)
     }
 }
 
