@@ -15,6 +15,8 @@ from figures import Targets, table, text
 
 ITEM_BYTES = 1024
 HALF = 64
+# The limit of the p99 overhead in milliseconds, by write rate.
+P99_LIMITS = {1000: 10, 5000: 50}
 
 
 class Buckets:
@@ -181,9 +183,15 @@ def run(settings):
                 ]
                 for one in level["pairs"]
             ]))
-        if level["rate"] == 1000 and level["pairs"]:
-            worst50 = max(one["overheadP50Ms"] for one in level["pairs"])
-            worst99 = max(one["overheadP99Ms"] for one in level["pairs"])
-            targets.at_most("lag overhead p50, worst pair, 1,000/s", worst50, 5, "ms")
-            targets.at_most("lag overhead p99, worst pair, 1,000/s", worst99, 25, "ms")
+        rate = level["rate"]
+        if rate in P99_LIMITS:
+            worst50 = max((one["overheadP50Ms"] for one in level["pairs"]), default=None)
+            worst99 = max((one["overheadP99Ms"] for one in level["pairs"]), default=None)
+            if rate == 1000:
+                targets.at_most("lag overhead p50, worst pair, 1,000/s", worst50, 5, "ms")
+            targets.at_most(
+                f"lag overhead p99, worst pair, {rate:,}/s", worst99, P99_LIMITS[rate], "ms")
+            # The elapsed time includes the last response, so the full rate is never reached.
+            targets.at_least(
+                f"write rate achieved, {rate:,}/s", 100 * level["achieved"] / rate, 99, "%", 1)
     return {"levels": levels, "source": settings.source}, targets, time.monotonic() - start

@@ -7,68 +7,79 @@ connections, so that a slow answer delays no other request's start.
 import collections
 import gc
 import json
+import re
 import select
 import socket
 import sys
 import time
 
-from client import encode, item_of_size, split_response
+from client import encode, item_of_size
 from figures import quantile
+
+# The status and the body's length, from the head of a response.
+HEAD = re.compile(
+    rb"HTTP/1\.1 (\d{3})[^\r]*(?:\r\n[^\r]+)*?\r\n(?i:content-length): *(\d+)")
+# A larger read makes Python map and unmap memory on every call.
+READ_BYTES = 32_768
 
 
 class Pipe:
-    """One connection and what waits on it for answers."""
+    """One connection, and the intended starts of its requests in flight."""
 
-    def __init__(self, port):
+    def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), 5)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket.setblocking(False)
+        self.descriptor = self.socket.fileno()
         self.unsent = bytearray()
-        self.received = bytearray()
-        self.intended = collections.deque()
+        self.received = b""
+        self.intended: collections.deque[float] = collections.deque()
 
-    def fileno(self):
-        return self.socket.fileno()
-
-    def queue(self, request, intended):
-        self.unsent += request
-        self.intended.append(intended)
-
-    def flush(self):
-        if self.unsent:
-            try:
-                del self.unsent[: self.socket.send(self.unsent)]
-            except BlockingIOError:
-                pass
-
-    def answers(self):
-        """(intended start, status) of each answer that is here."""
+    def flush(self) -> bool:
+        """Sends what the socket accepts, and returns whether bytes remain."""
         try:
-            chunk = self.socket.recv(262_144)
+            del self.unsent[: self.socket.send(self.unsent)]
         except BlockingIOError:
-            return
+            pass
+        return bool(self.unsent)
+
+    def read(self, latencies: list[float]) -> int:
+        """Records the latency of each complete response, and returns the number of errors."""
+        try:
+            chunk = self.socket.recv(READ_BYTES)
+        except BlockingIOError:
+            return 0
         if not chunk:
             raise ConnectionError("a node closed the connection")
-        self.received += chunk
-        while True:
-            answer = split_response(self.received)
-            if not answer:
-                return
-            self.received = answer[3]
-            yield self.intended.popleft(), answer[0]
+        now = time.monotonic()
+        data = self.received + chunk
+        start = errors = 0
+        while (end := data.find(b"\r\n\r\n", start)) >= 0:
+            head = HEAD.match(data, start, end)
+            if not head:
+                raise OSError("a response without Content-Length")
+            end += 4 + int(head[2])
+            if end > len(data):
+                break
+            start = end
+            errors += head[1] != b"200"
+            latencies.append(now - self.intended.popleft())
+        self.received = data[start:]
+        return errors
 
 
 def encoded(job):
     """Requests for each port: different items, of keys whose partitions that node leads."""
     plans = []
     for port, keys in job["ports"]:
-        requests = []
-        for number in range(job["itemsPerPort"]):
-            item = item_of_size(
-                job["itemBytes"], pk=keys[number % len(keys)], sk=f"{job['region']}-{number:06d}")
+        templates = []
+        for key in keys[: job["itemsPerPort"]]:
+            item = item_of_size(job["itemBytes"], pk=key, sk=f"{job['region']}-######")
             body = {"TableName": job["table"], "Item": item}
-            requests.append(encode("PutItem", body, job["region"]))
-        plans.append((port, requests))
+            templates.append(encode("PutItem", body, job["region"]))
+        plans.append((port, [
+            templates[number % len(keys)].replace(b"######", b"%06d" % number)
+            for number in range(job["itemsPerPort"])]))
     return plans
 
 
@@ -76,41 +87,41 @@ def main():
     job = json.load(sys.stdin)
     plans = encoded(job)
     pipes = [[Pipe(port) for _ in range(job["connectionsPerPort"])] for port, _ in plans]
-    everyone = [pipe for group in pipes for pipe in group]
+    by_descriptor = {pipe.descriptor: pipe for group in pipes for pipe in group}
     gc.collect()
     gc.freeze()
     gc.disable()
     period = 1 / job["rate"]
     total = int(job["seconds"] * job["rate"])
     start = time.monotonic()
-    sent = answered = refused = late = 0
+    sent = refused = late = 0
     latencies = []
+    # Descriptors with requests in flight, and those with unsent bytes: `select` gets only these.
+    reading, writing = set(), set()
     deadline = start + job["seconds"] + 30
-    while answered < total:
+    while len(latencies) < total:
         now = time.monotonic()
         if now > deadline:
             break
-        while sent < total and start + sent * period <= now:
-            group = sent % len(plans)
-            turn = sent // len(plans)
+        while sent < total and (intended := start + sent * period) <= now:
+            turn, group = divmod(sent, len(plans))
             requests = plans[group][1]
             pipe = pipes[group][turn % len(pipes[group])]
-            intended = start + sent * period
-            pipe.queue(requests[turn % len(requests)], intended)
+            pipe.unsent += requests[turn % len(requests)]
+            pipe.intended.append(intended)
+            reading.add(pipe.descriptor)
+            writing.add(pipe.descriptor)
             late = max(late, now - intended)
             sent += 1
-        for pipe in everyone:
-            pipe.flush()
+        if writing:
+            writing = {one for one in writing if by_descriptor[one].flush()}
         rest = start + sent * period - time.monotonic() if sent < total else 0.05
-        waiting = [pipe for pipe in everyone if pipe.unsent]
-        readable, _, _ = select.select(everyone, waiting, [], max(0.0, min(rest, 0.05)))
-        for pipe in readable:
-            for intended, status in pipe.answers():
-                answered += 1
-                refused += status != 200
-                latencies.append(time.monotonic() - intended)
-        if answered == total:
-            break
+        for descriptor in select.select(reading, writing, (), max(0.0, rest))[0]:
+            pipe = by_descriptor[descriptor]
+            refused += pipe.read(latencies)
+            if not pipe.intended:
+                reading.remove(descriptor)
+    answered = len(latencies)
     elapsed = time.monotonic() - start
     json.dump({
         "sent": sent, "answered": answered, "refused": refused, "elapsed": elapsed,
