@@ -1,6 +1,6 @@
 /// Places among the storage keys of a table or a global index, as people write them: the values of
 /// the partition key, and perhaps of sort keys, in the form of ``ItemKey/text(_:)``.
-public struct KeyNotation: Sendable {
+public struct KeyNotation: Equatable, Sendable {
     private let schema: KeySchema
     private let index: IndexDefinition?
 

@@ -16,7 +16,7 @@ public struct LoopError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 
     public var isRefused: Bool { self.code == UV_ECONNREFUSED.rawValue }
-    var isTimeout: Bool { self.code == UV_ETIMEDOUT.rawValue }
+    public var isTimeout: Bool { self.code == UV_ETIMEDOUT.rawValue }
     /// Of a connection to another host: one of its ends did not accept the other's key.
     public var isOfOtherKey: Bool { self.code == UV_EACCES.rawValue }
     /// This process has no descriptor or port left: it says nothing of the peer.

@@ -12,9 +12,9 @@ import RaftGroups
 ///
 /// Whoever listens to all nodes can count backlogs from such reports. When a region falls silent,
 /// the least that is missing is still known: what it had counted, less what others hold of it.
-public struct ChangeReport: Sendable {
+public struct ChangeReport: Equatable, Sendable {
     /// A table as this node's copy of the catalog has it.
-    public struct Table: Sendable {
+    public struct Table: Equatable, Sendable {
         public var name: String
         /// Those that serve, in the order of their keys.
         public var partitions: [PlacedPartition]
@@ -27,7 +27,7 @@ public struct ChangeReport: Sendable {
     }
 
     /// A replica of a partition of a table that several regions have, or that has lost a write.
-    public struct Replica: Sendable {
+    public struct Replica: Equatable, Sendable {
         public var partition: PartitionID
         /// The region's own changes that are applied here.
         public var changes: UInt64
@@ -39,7 +39,7 @@ public struct ChangeReport: Sendable {
         public var lead: Lead?
     }
 
-    public struct Lead: Sendable {
+    public struct Lead: Equatable, Sendable {
         /// Of two that both mean to lead, the later is right.
         public var term: UInt64
         public var ways: [Way]
@@ -49,7 +49,7 @@ public struct ChangeReport: Sendable {
     }
 
     /// From a partition to one other region.
-    public struct Way: Sendable {
+    public struct Way: Equatable, Sendable {
         public var destination: RegionID
         /// The last change that the region has acknowledged.
         public var acknowledged: UInt64
@@ -62,14 +62,14 @@ public struct ChangeReport: Sendable {
     }
 
     /// What came in from another region since this node's start.
-    public struct Arrivals: Sendable {
+    public struct Arrivals: Equatable, Sendable {
         public var source: RegionID
         public var count: UInt64
         /// The longest that a change of the last second took; nil when none came.
         public var longest: Nanoseconds?
     }
 
-    public struct Ended: Sendable {
+    public struct Ended: Equatable, Sendable {
         public var succession: Succession
         public var table: String
         public var index: String?

@@ -6,8 +6,8 @@ public import Primitives
 import RaftGroups
 
 /// A strong table of which this region has a replica, or is the witness.
-public struct StrongReport: Sendable {
-    public enum Log: Sendable {
+public struct StrongReport: Equatable, Sendable {
+    public enum Log: Equatable, Sendable {
         case shared(VoterStatus)
         /// It has ended, and the partition serves without the other regions.
         case over
