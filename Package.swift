@@ -396,7 +396,13 @@ let platform = folder(
         tests("ClusterReportsTests", ["ClusterReports", "ControlAPI", "Primitives"]),
         tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
         tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON"]),
-        tests("ControlServerTests", ["CommandKit", "ControlAPI", "ControlServer", "HTTP", "JSON"]),
+        tests(
+            "ControlServerTests",
+            [
+                "CommandKit", "ControlAPI", "ControlServer", "EventLoop", "HTTP", "HTTPClient",
+                "JSON",
+            ]
+        ),
         tests("DashboardTests", ["Dashboard", "JSON"]),
         tests("EventLoopTests", ["EventLoop", "TestSupport"]),
         tests(

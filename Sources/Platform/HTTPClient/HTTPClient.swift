@@ -6,7 +6,7 @@ public import JSON
 public struct HTTPAnswer: Equatable, Sendable {
     public var status: Int
     public var body: [UInt8]
-    /// The nanoseconds from the start of connecting to the end of the response.
+    /// The nanoseconds to the end of the response, including any time spent connecting.
     public var elapsed: UInt64
     /// The time at which the response was complete, on the loop's clock.
     public var arrivedAt: UInt64 = 0
@@ -88,7 +88,7 @@ extension HTTPResult {
 
 /// Sends requests to a cluster's processes with `async`.
 ///
-/// Each request has its own connection, so one that hangs cannot delay another.
+/// Requests in flight never share a connection, so one that hangs cannot delay another.
 public final class HTTPClient {
     /// A control request.
     public struct Request: Sendable {
@@ -97,6 +97,10 @@ public final class HTTPClient {
         public var target: String
         public var body: JSONValue?
         public var timeoutMilliseconds: UInt64
+        /// Whether the request may use a pooled connection.
+        ///
+        /// It must then be idempotent, because it is sent again if that connection has died.
+        public var mayReuseConnection = false
 
         public init(
             _ method: String,
@@ -111,15 +115,27 @@ public final class HTTPClient {
             self.body = body
             self.timeoutMilliseconds = timeoutMilliseconds
         }
+
+        /// The same request for a probe, which must see what a new client would see.
+        public var onNewConnection: Request {
+            var request = self
+            request.mayReuseConnection = false
+            return request
+        }
     }
 
     private let loop: EventLoop
+    private let pool: ConnectionPool?
     /// The round-trip time to each port on another host, in nanoseconds, which extends timeouts.
     public var detours: [UInt16: UInt64] = [:]
     /// Connecting, the handshake and the request take one round trip each, and one is spare.
     private static let roundTripsPerRequest: UInt64 = 4
 
-    public init(_ loop: EventLoop) { self.loop = loop }
+    /// Creates a client; `keepsConnections` is for one that lives as long as its loop.
+    public init(_ loop: EventLoop, keepsConnections: Bool = false) {
+        self.loop = loop
+        self.pool = keepsConnections ? ConnectionPool(loop) : nil
+    }
 
     public func send(_ request: Request) async -> HTTPResult { await self.gather([request])[0] }
 
@@ -151,12 +167,20 @@ public final class HTTPClient {
             var missing = requests.count
             var open: [OpenQuestion] = []
             for (index, (request, builder)) in requests.enumerated() {
-                let handle = self.start(request, builder) { result in
+                let done = { (result: HTTPResult) in
                     results[index] = result
                     missing -= 1
                     if missing == 0 { continuation.resume(returning: results.compactMap { $0 }) }
                 }
-                open.append(handle)
+                let bytes = builder.bytes(body: request.body?.serialized() ?? [])
+                let timeout =
+                    request.timeoutMilliseconds * 1_000_000
+                    + Self.roundTripsPerRequest * (self.detours[request.port] ?? 0)
+                if let pool = self.pool, request.mayReuseConnection, isAbandoned == nil {
+                    pool.send(bytes, port: request.port, timeout: timeout, done: done)
+                } else {
+                    open.append(self.start(bytes, port: request.port, timeout: timeout, done))
+                }
             }
             if let isAbandoned { self.abandon(open, when: isAbandoned) }
         }
@@ -235,17 +259,14 @@ public final class HTTPClient {
     }
 
     private func start(
-        _ request: Request,
-        _ builder: HTTPRequestBuilder,
+        _ request: [UInt8],
+        port: UInt16,
+        timeout: UInt64,
         _ done: @escaping (HTTPResult) -> Void
     ) -> OpenQuestion {
         let start = self.loop.now
         weak var handle: OpenQuestion?
-        let timeout =
-            request.timeoutMilliseconds * 1_000_000
-            + Self.roundTripsPerRequest * (self.detours[request.port] ?? 0)
-        let bytes = builder.bytes(body: request.body?.serialized() ?? [])
-        let open = self.loop.exchange(bytes, port: request.port, timeout: timeout) { result in
+        let open = self.loop.exchange(request, port: port, timeout: timeout) { result in
             done(result.map { HTTPAnswer($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
         }
         handle = open

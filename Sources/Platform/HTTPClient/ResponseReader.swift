@@ -9,7 +9,7 @@ public struct ReceivedResponse {
     public let message: HTTPResponse
     /// The parser that holds the response, for relaying it to another client.
     public let parser: ResponseParser
-    /// The loop's time at the last byte, which only a one-shot exchange records.
+    /// The loop's time at the last byte, which only an exchange and the pool record.
     var arrivedAt: UInt64 = 0
 
     public var status: Int { self.message.status }

@@ -11,15 +11,17 @@ import Topology
 /// It does not start a node again that has ended by itself: it ends too, and whatever runs it
 /// sees that, counts it and heals it.
 @MainLoop final class Agent {
-    private static let tickMilliseconds: UInt64 = 100
-    /// A node that serves is asked only every so many ticks.
-    private static let calmTicks = 10
-    /// While too few have confirmed its list of founders, it asks again every so many.
-    private static let doubtTicks = 20
+    /// The longest pause between steps; an order, a signal or the node's exit ends a pause early.
+    private static let pauseMilliseconds: (ready: UInt64, notReady: UInt64) = (500, 100)
+    /// The minimum interval between polls of a ready node; the next step makes it about a second.
+    private static let pollInterval: UInt64 = 900_000_000
+    /// The interval between attempts to have enough agents confirm the list of founders.
+    private static let meetingInterval: UInt64 = 2_000_000_000
 
     private let loop: EventLoop
     private let settings: AgentSettings
     private let http: HTTPClient
+    private let sleeper: Sleeper
     private let keeper: NodeKeeper
     private let meeting: Meeting
     private let starts: RegionStarts
@@ -35,6 +37,8 @@ import Topology
     /// The requests that the node has yet to confirm.
     private var owes = (heal: false, keys: false)
     private var isReady = false
+    private var nextPollAt: UInt64 = 0
+    private var responses = ResponseCache(NodeAPI.changes)
     private var failure: String?
     private var isStopping = false
 
@@ -42,8 +46,10 @@ import Topology
         self.loop = loop
         self.settings = settings
         self.folder = folder
-        self.http = HTTPClient(loop)
-        self.keeper = NodeKeeper(log: folder.log, on: loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
+        let sleeper = Sleeper(loop)
+        self.sleeper = sleeper
+        self.keeper = NodeKeeper(log: folder.log, on: loop) { sleeper.wake() }
         self.obedience = Obedience(patience: settings.patience)
         self.meeting = Meeting(settings, on: loop)
         self.starts = RegionStarts(settings, folder, self.http)
@@ -55,7 +61,10 @@ import Topology
         let router = self.makeRouter()
         do throws(LoopError) {
             for signal in Inheritance.stopSignals {
-                try self.loop.onSignal(signal) { self.isStopping = true }
+                try self.loop.onSignal(signal) {
+                    self.isStopping = true
+                    self.sleeper.wake()
+                }
             }
             server = try HTTPServer(self.loop, port: self.settings.port) {
                 await router.respond(to: $0)
@@ -64,12 +73,16 @@ import Topology
             throw ClusterError(error.description, hint: "")
         }
         self.say("is listening on \(self.settings.address.text):\(self.settings.port)")
-        var tick = 0
+        var nextMeetingAt: UInt64 = 0
         while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
-            await self.step(isCalm: tick % Self.calmTicks != 0)
-            if tick % Self.doubtTicks == 0 { MainLoop.start { await self.meetAgain() } }
-            await self.loop.sleep(milliseconds: Self.tickMilliseconds)
-            tick += 1
+            await self.step()
+            if !self.meeting.isConfirmed, self.loop.now >= nextMeetingAt {
+                nextMeetingAt = self.loop.now + Self.meetingInterval
+                MainLoop.start { await self.meetAgain() }
+            }
+            let pause = Self.pauseMilliseconds
+            let isSteady = self.isReady && self.failure == nil
+            await self.sleeper.sleep(milliseconds: isSteady ? pause.ready : pause.notReady)
         }
         self.isStopping = true
         let hasServed = self.isReady
@@ -88,7 +101,7 @@ import Topology
 
     private func say(_ text: String) { self.settings.say(text) }
 
-    private func step(isCalm: Bool) async {
+    private func step() async {
         if self.obedience.lapses(now: self.loop.now) {
             self.say("lost contact with its supervisor and is healing all faults")
             self.heal()
@@ -105,7 +118,8 @@ import Topology
             self.failure = "\(self.folder.data) was deleted while its node was running"
         }
         await self.tellNode()
-        guard !isCalm || !self.isReady else { return }
+        guard !self.isReady || self.loop.now >= self.nextPollAt else { return }
+        self.nextPollAt = self.loop.now + Self.pollInterval
         await self.askNode()
         if self.isReady { MainLoop.start { await self.starts.tell(self.folder) } }
     }
@@ -186,7 +200,10 @@ import Topology
     private func askNode() async {
         guard let process = self.keeper.process, !process.isFrozen else { return }
         let port = self.settings.clientPort
-        let status = await self.http.call(NodeAPI.status, port: port, timeoutMilliseconds: 1_000)
+        // Unlike its status, a node's change counters cost little while it is idle.
+        let request = NodeAPI.changes.request(port: port, timeoutMilliseconds: 1_000)
+        let result = await self.http.send(request)
+        let status = self.responses.response(result, port: port)
         guard self.keeper.process == process else { return }
         self.set(isReady: status?.ready == true && status?.disk == "ok")
     }
@@ -258,6 +275,7 @@ import Topology
             self.owes.heal = false
             problem = await self.carryOut(order)
         }
+        self.sleeper.wake()
         var report = self.report
         // Only other agents need the founders and the starts.
         (report.founders, report.starts, report.error) = (nil, nil, problem)

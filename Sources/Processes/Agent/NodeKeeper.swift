@@ -13,6 +13,7 @@ import Glibc
 
     private let loop: EventLoop
     private let log: String
+    private let onExit: @MainLoop () -> Void
     /// Read at once: when the file is replaced, the system calls this process's "deleted".
     private let program = Program.ownPath
     private var child: ChildProcess?
@@ -29,8 +30,9 @@ import Glibc
     private var logStart = 0
     private var passedOn: Int
 
-    init(log: String, on loop: EventLoop) {
+    init(log: String, on loop: EventLoop, onExit: @escaping @MainLoop () -> Void) {
         self.loop = loop
+        self.onExit = onExit
         self.log = log
         self.passedOn = Files.size(log)
     }
@@ -58,6 +60,7 @@ import Glibc
         self.passOnLog()
         for waiter in self.waiters { waiter.resume() }
         self.waiters = []
+        self.onExit()
     }
 
     func set(isFrozen: Bool) {

@@ -45,8 +45,11 @@ extension Processes {
     /// Writes `cluster.json`, by which commands find the cluster.
     public func writeState() throws(ClusterError) {
         guard !self.cluster.store.hasLostDirectory else { throw self.cluster.store.lossOfDirectory }
+        let state = self.state
+        let text = self.serializedState.flatMap { $0.state == state ? $0.text : nil } ?? state.text
+        self.serializedState = (state, text)
         do throws(FileError) {
-            try self.cluster.store.keep(self.state.text, at: self.cluster.directory.stateFile)
+            try self.cluster.store.keep(text, at: self.cluster.directory.stateFile)
         } catch {
             throw ClusterError(error)
         }

@@ -34,6 +34,8 @@ import UserText
     /// Lazy, because it reads the cluster's directory, which the start must prepare first.
     public private(set) lazy var routes = RouteDesk(of: self)
     var isStateSaved = true
+    /// The last state that was serialized, which is checked against its file every second.
+    var serializedState: (state: ClusterState, text: [UInt8])?
 
     public init(_ cluster: ClusterContext) {
         self.cluster = cluster

@@ -2,15 +2,38 @@ import Catalog
 import ControlAPI
 import DynamoAPI
 import GlobalReplication
+import JSON
 import NodeCore
 import Placement
 import Primitives
 
+/// A serialized `NodeAPI.Changes`, and the values from which it was built.
+struct SerializedChanges {
+    var report: ChangeReport
+    var disk: String
+    var body: [UInt8]
+}
+
 /// Reports the counters from which the supervisor computes replication backlogs.
 extension NodeHost {
-    func changes(_: NoParameters) -> NodeAPI.Changes {
-        let report = self.turns.node.changeReport(now: self.now)
-        return .init {
+    /// Serializes the report only if it has changed, which on an idle node it has not.
+    func changes(_: NoParameters, _ reply: RouteReply<NodeAPI.Changes>) {
+        let (report, disk) = (self.turns.node.changeReport(now: self.now), self.diskWord)
+        guard self.turns.node.triggersKnown.isEmpty else {
+            var message = self.message(report)
+            message.triggers = self.triggerProgress
+            return reply.send(message)
+        }
+        if let last = self.lastChanges, last.report == report, last.disk == disk {
+            return reply.send(encoded: last.body)
+        }
+        let body = JSONValue(encoding: self.message(report)).serialized()
+        self.lastChanges = SerializedChanges(report: report, disk: disk, body: body)
+        reply.send(encoded: body)
+    }
+
+    private func message(_ report: ChangeReport) -> NodeAPI.Changes {
+        .init {
             $0.ready = report.isReady
             $0.disk = self.diskWord
             $0.leading = report.leading
@@ -30,7 +53,6 @@ extension NodeHost {
                 (succession.table, succession.index) = (ended.table, .some(ended.index))
                 return succession
             }
-            if !self.turns.node.triggersKnown.isEmpty { $0.triggers = self.triggerProgress }
         }
     }
 

@@ -22,9 +22,12 @@ extension NodeHost {
         guard request.hasControlHeader || !request.isPost else {
             return routes.reject(APIError(403, "a POST needs the header 'x-atoll-control: 1'"))
         }
+        // The supervisor polls these two every second.
+        routes.serveLater(NodeAPI.changes, self.changes)
+        routes.serveLater(NodeAPI.usage, self.usage)
+        guard !routes.hasMatched else { return }
         routes.serve(NodeAPI.status, self.status)
         routes.serve(NodeAPI.lag, self.lag)
-        routes.serve(NodeAPI.changes, self.changes)
         routes.serve(NodeAPI.conflicts, self.conflicts)
         routes.serve(NodeAPI.transactions, self.transactions)
         routes.serve(NodeAPI.triggers, self.triggers)
@@ -46,7 +49,6 @@ extension NodeHost {
         routes.serve(NodeAPI.partitions, self.partitions)
         routes.serve(NodeAPI.survey, self.survey)
         routes.serve(NodeAPI.reshape, self.reshape)
-        routes.serveLater(NodeAPI.usage, self.usage)
         routes.serve(NodeAPI.resources, self.resources)
         routes.serve(NodeAPI.archive, self.advanceArchive)
         routes.serveLater(NodeAPI.copy, self.copyStore)

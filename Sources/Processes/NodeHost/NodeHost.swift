@@ -59,6 +59,7 @@ public final class NodeHost {
     @exclusivity(unchecked) var arrivals = ArrivalTable()
     @exclusivity(unchecked) var peerClocks = PeerClocks()
     @exclusivity(unchecked) var usagePages = UsagePages()
+    var lastChanges: SerializedChanges?
     /// Somebody waits for a copy of the store.
     var isCopying = false
     /// What faults have last said of replication; a core that replaces this one is told it too.

@@ -18,6 +18,8 @@ import Telemetry
     let viewers = Viewers()
     private let loop: EventLoop
     private let http: HTTPClient
+    private let sleeper: Sleeper
+    private var gatewayResponses = ResponseCache(GatewayAPI.status)
     private let changes: ChangeWatch
     private let conflicts: ConflictWatch
     private var triggers: TriggerWatch
@@ -65,7 +67,8 @@ import Telemetry
         self.gatewayPort = gatewayPort
         self.clock = FilmClock(startedAt: startedAt)
         self.loop = loop
-        self.http = HTTPClient(loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
+        self.sleeper = Sleeper(loop)
         self.standing = standing
         self.route = route
     }
@@ -119,7 +122,9 @@ import Telemetry
         while !self.isHurried || self.viewers.isEmpty {
             let (whole, passed) = (wanted(), elapsed())
             guard passed < whole else { break }
-            await self.loop.sleep(milliseconds: min(whole - passed, Self.intervalMin))
+            // Only viewers need it to notice a fault early, and a new viewer wakes it.
+            let limit = self.viewers.isEmpty ? whole : Self.intervalMin
+            await self.sleeper.sleep(milliseconds: min(whole - passed, limit))
         }
         self.isHurried = false
     }
@@ -181,11 +186,9 @@ import Telemetry
     }
 
     private func gatewayStatus() async -> GatewayVoice? {
-        let status = await self.http.call(
-            GatewayAPI.status,
-            port: self.gatewayPort,
-            timeoutMilliseconds: 1_000
-        )
+        let request = GatewayAPI.status.request(port: self.gatewayPort, timeoutMilliseconds: 1_000)
+        let result = await self.http.send(request)
+        let status = self.gatewayResponses.response(result, port: self.gatewayPort)
         return status.map { GatewayVoice(status: $0, heardAt: self.loop.now) }
     }
 
@@ -262,5 +265,6 @@ import Telemetry
             stream.send("sample", JSONValue(encoding: self.sample.report).serialized())
         else { return }
         self.viewers.add(stream, interval: min(max(interval, Self.intervalMin), Self.intervalMax))
+        self.sleeper.wake()
     }
 }

@@ -1,3 +1,4 @@
+import HTTP
 public import HTTPClient
 import JSON
 
@@ -9,13 +10,15 @@ extension Route {
         timeoutMilliseconds: UInt64 = 2_000
     ) -> HTTPClient.Request {
         let (target, body) = self.encode(request)
-        return HTTPClient.Request(
+        var http = HTTPClient.Request(
             self.method.name,
             target,
             port: port,
             body: body,
             timeoutMilliseconds: timeoutMilliseconds
         )
+        http.mayReuseConnection = self.method == .get
+        return http
     }
 
     /// Decodes a response; nil if the request failed or the body does not fit the route's type.

@@ -1,5 +1,6 @@
 public import HTTP
 public import JSON
+import Synchronization
 import Topology
 
 /// One operation of a control API: its method and path, and the types that it exchanges.
@@ -11,25 +12,26 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     public let path: String
     /// One sentence for the API reference.
     public let summary: String
+    /// The name of the member that the path carries, and the fixed part before it.
+    public let pathParameter: (name: String, prefix: String)?
+    private let shape = LazyShape()
 
     public init(_ method: HTTPMethod, _ path: String, _ summary: String) {
         self.method = method
         self.path = path
         self.summary = summary
+        self.pathParameter = path.firstIndex(of: "{").map { open in
+            (String(path[open...].dropFirst().dropLast()), String(path[..<open]))
+        }
     }
 
     public var hasBody: Bool { self.method == .post || self.method == .put }
-
-    /// The name of the member that the path carries, and the fixed part before it.
-    public var pathParameter: (name: String, prefix: String)? {
-        guard let open = self.path.firstIndex(of: "{") else { return nil }
-        return (String(self.path[open...].dropFirst().dropLast()), String(self.path[..<open]))
-    }
 
     // MARK: Clients
 
     /// Returns the request target and the body that send `request`.
     public func encode(_ request: Request) -> (target: String, body: JSONValue?) {
+        if Request.self == NoParameters.self, !self.hasBody { return (self.path, nil) }
         let json = JSONValue(encoding: request)
         guard !self.hasBody else { return (self.path, json) }
         var (path, query) = (self.path, [String]())
@@ -64,7 +66,7 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         body: [UInt8]
     ) throws(APIError) -> Request {
         guard Request.self != NoParameters.self else { return Request() }
-        let members = JSONShape(of: Request.self).members
+        let members = self.shape.members(of: Request.self)
         var json = try self.hasBody ? Self.parse(body) : Self.object(query, members)
         if let parameter = self.pathParameter {
             json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
@@ -111,7 +113,29 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     }
 }
 
+/// The members of a route's request type, which take longer to derive than a request to decode.
+private final class LazyShape: Sendable {
+    private let known = Mutex<[JSONShape.Member]?>(nil)
+
+    func members(of type: any Decodable.Type) -> [JSONShape.Member] {
+        if let members = self.known.withLock({ $0 }) { return members }
+        let members = JSONShape(of: type).members
+        self.known.withLock { $0 = members }
+        return members
+    }
+}
+
 extension HTTPMethod {
     /// The method as it is written in a request line.
-    public var name: String { "\(self)".uppercased() }
+    public var name: String {
+        switch self {
+        case .get: "GET"
+        case .head: "HEAD"
+        case .post: "POST"
+        case .put: "PUT"
+        case .delete: "DELETE"
+        case .options: "OPTIONS"
+        case .other: "OTHER"
+        }
+    }
 }

@@ -52,6 +52,9 @@ public struct RouteDispatcher {
         self.query = PercentCoding.parameters(in: query)
     }
 
+    /// Whether a route has matched, so that the remaining ones can be skipped.
+    public var hasMatched: Bool { self.others == nil }
+
     public mutating func serve<Request, Response>(
         _ route: Route<Request, Response>,
         _ handle: (Request) throws(APIError) -> Response

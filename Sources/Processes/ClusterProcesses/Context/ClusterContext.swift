@@ -29,7 +29,7 @@ public import Topology
         on loop: EventLoop
     ) {
         (self.loop, self.options, self.style) = (loop, options, style)
-        self.http = HTTPClient(loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
         self.startedAt = loop.now
         self.membership = Membership(file, options.admission.charter, ports)
         self.store = ClusterStore(options, self.membership, self.log, style: style, on: loop)

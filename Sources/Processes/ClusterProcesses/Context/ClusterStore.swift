@@ -71,7 +71,7 @@ import Topology
     }
 
     public func saveCharter() throws(FileError) {
-        let (bytes, path) = (Array(self.membership.charter.text.utf8), self.directory.charterFile)
+        let (bytes, path) = (self.membership.charterText, self.directory.charterFile)
         guard self.topology.durability == .disk else { return try self.keep(bytes, at: path) }
         try Files.keep(bytes, in: path)
     }

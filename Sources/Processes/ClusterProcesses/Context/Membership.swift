@@ -8,7 +8,11 @@ public import Topology
     public private(set) var file: Topology
     public internal(set) var fileText: [UInt8] = []
     /// The members, as stored on disk.
-    public private(set) var charter: Charter
+    public private(set) var charter: Charter {
+        didSet { self.charterText = Array(self.charter.text.utf8) }
+    }
+    /// The bytes of the charter's file, which is checked against them every second.
+    private(set) var charterText: [UInt8]
     /// The file's settings for the charter's members.
     ///
     /// A removed node or region keeps its position, so an index stays valid across an `await`.
@@ -21,6 +25,7 @@ public import Topology
 
     init(_ file: Topology, _ charter: Charter, _ ports: ClusterPorts) {
         (self.file, self.charter, self.ports) = (file, charter, ports)
+        self.charterText = Array(charter.text.utf8)
         self.topology = file.numbered(by: charter)
     }
 

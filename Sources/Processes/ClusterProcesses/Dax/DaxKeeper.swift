@@ -42,7 +42,7 @@ import Primitives
     init(_ surroundings: Surroundings, on loop: EventLoop) {
         self.surroundings = surroundings
         self.loop = loop
-        self.http = HTTPClient(loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
     }
 
     public var isEmpty: Bool { self.clusters.isEmpty }

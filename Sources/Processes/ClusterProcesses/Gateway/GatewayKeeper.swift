@@ -68,7 +68,7 @@ public import Primitives
     ) {
         self.port = port
         self.loop = loop
-        self.http = HTTPClient(loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
         self.launch = launch
         self.tell = tell
     }

@@ -43,6 +43,7 @@ public import Primitives
     private var roundTrips: [Nanoseconds] = []
     private var sequence: UInt64 = 0
     private var answered: UInt64 = 0
+    private var deedsInFlight = 0
 
     init(_ desk: HostDesk, node: Int, host: String, port: UInt16) {
         self.desk = desk
@@ -97,16 +98,20 @@ public import Primitives
         if self.report?.keysAtNs ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
         let isSlow = deed == .erase || deed == .forget
         let patience = self.roundTrip == nil ? Self.firstMilliseconds : Self.patienceMilliseconds
-        let result = await self.desk.http.send(
-            AgentAPI.order.request(
-                order,
-                port: self.port,
-                timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
-            )
+        var request = AgentAPI.order.request(
+            order,
+            port: self.port,
+            timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
         )
+        // An action must not be sent twice, so it needs a new connection. Later orders take new
+        // ones too, or they would overtake it during its handshake.
+        if deed != nil { self.deedsInFlight += 1 }
+        request.mayReuseConnection = self.deedsInFlight == 0
+        let result = await self.desk.http.send(request)
+        if deed != nil { self.deedsInFlight -= 1 }
         let answer = try? result.get()
-        let report = AgentReport(response: answer?.json)
-        let error = (try? answer?.json?.decoded(as: APIError.Body.self))?.error
+        let json = answer?.json
+        let (report, error) = (AgentReport(response: json), json?["error"]?.string)
         let contact = report == nil ? Self.contact(by: result, error) : .heard
         // Ignore a response that a later one has overtaken.
         if order.sequence > self.answered { self.take(contact, answer, report, of: order.sequence) }

@@ -64,7 +64,9 @@ import Topology
         MainLoop.start {
             while !self.isDetached {
                 await body()
-                await self.loop.sleep(milliseconds: Self.pollMilliseconds)
+                // All loops wake together, on a multiple of the interval.
+                let passed = self.loop.now / 1_000_000 % Self.pollMilliseconds
+                await self.loop.sleep(milliseconds: Self.pollMilliseconds - passed)
             }
         }
     }

@@ -150,7 +150,7 @@ extension Processes {
                 NodeAPI.status.request(
                     port: $0.port,
                     timeoutMilliseconds: Self.probeTimeout(forSilence: $0.isStopped)
-                )
+                ).onNewConnection
             }
         )
     }

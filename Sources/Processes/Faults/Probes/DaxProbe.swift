@@ -55,7 +55,7 @@ import HTTPClient
                 DaxNodeAPI.status.request(
                     port: $0.port,
                     timeoutMilliseconds: Processes.probeTimeout(forSilence: $0.isStopped)
-                )
+                ).onNewConnection
             }
         )
         return zip(pids, results).map { Sight(pid: $0, result: $1) }

@@ -35,7 +35,7 @@ import HTTPClient
         tell: @escaping (FilmEvent.Kind, String) -> Void
     ) {
         self.loop = loop
-        self.http = HTTPClient(loop)
+        self.http = HTTPClient(loop, keepsConnections: true)
         self.clusters = clusters
         self.nodePorts = nodePorts
         self.tell = tell
@@ -47,7 +47,11 @@ import HTTPClient
             while !isOver() {
                 self.latest = await self.look()
                 if !isOver() { self.announce() }
-                await self.loop.sleep(milliseconds: ListeningPace.interval)
+                // Without a cache, it shares the wake-up of the usage poll.
+                await self.loop.sleep(
+                    milliseconds: self.latest.isEmpty
+                        ? UsageDesk.millisecondsToNextRound : ListeningPace.interval
+                )
             }
         }
     }

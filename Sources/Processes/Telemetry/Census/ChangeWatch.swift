@@ -28,6 +28,7 @@ public enum ListeningPace {
         didSet { self.census.follow(self.nodes.map { $0.isGone ? nil : $0.region }) }
     }
     public private(set) var census: ChangeCensus
+    private var responses = ResponseCache(NodeAPI.changes)
     private var news = SuccessionNews()
     /// Receives a description of each finished split and merge.
     public var tell: (String) -> Void = { _ in }
@@ -52,7 +53,7 @@ public enum ListeningPace {
         )
         var slowest: UInt64 = 0
         for (node, result) in zip(asked, results) {
-            guard var page = NodeAPI.changes.response(result) else { continue }
+            guard var page = self.responses.response(result, port: node.port) else { continue }
             node.adjust(&page)
             pages[node.index] = page
             slowest = max(slowest, (try? result.get().elapsed) ?? 0)

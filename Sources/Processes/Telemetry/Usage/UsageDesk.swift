@@ -51,6 +51,13 @@ public final class UsageDesk {
     private var listings: [String: Listing] = [:]
     private var hooks: [@MainLoop (UsageRound) -> Void] = []
     private var roundAt: UInt64
+    private var nodeResponses = ResponseCache(NodeAPI.usage)
+    private var gatewayResponses = ResponseCache(GatewayAPI.usage)
+
+    /// The time until the next periodic round.
+    static var millisecondsToNextRound: UInt64 {
+        (self.second - (TimeText.now + self.lead) % self.second) / 1_000_000 + 2
+    }
 
     /// `nodes` are all by their numbers, also those that are gone.
     init(
@@ -96,8 +103,7 @@ public final class UsageDesk {
         MainLoop.start {
             var keyedPeriod: UInt64 = 0
             while !isOver() {
-                let rest = Self.second - (TimeText.now + Self.lead) % Self.second
-                await self.loop.sleep(milliseconds: rest / 1_000_000 + 2)
+                await self.loop.sleep(milliseconds: Self.millisecondsToNextRound)
                 let period = (TimeText.now + Self.lead) / UsageLog.sliceLength
                 await self.round(withKeys: period != keyedPeriod, isAwaited: false)
                 keyedPeriod = period
@@ -121,7 +127,8 @@ public final class UsageDesk {
         var answers: [Int: NodeAPI.Usage] = [:]
         for (question, result) in zip(asked, results)
         where question.node.startedAt == question.startedAt {
-            answers[question.node.index] = NodeAPI.usage.response(result)
+            let node = question.node
+            answers[node.index] = self.nodeResponses.response(result, port: node.port)
         }
         let changed = await self.followCatalogs(nodes, answers, isAwaited: isAwaited)
 
@@ -133,7 +140,9 @@ public final class UsageDesk {
         for region in removed { self.listings[region] = nil }
         round.changed = changed.union(removed)
         for node in nodes { self.take(answers[node.index], of: node, into: &round) }
-        if let errors = results.last.flatMap(GatewayAPI.usage.response) {
+        if let result = results.last,
+            let errors = self.gatewayResponses.response(result, port: self.gatewayPort)
+        {
             self.gatewayErrors.take(errors, into: &round)
         }
         (self.silent, self.heard) = (round.silent, round.heard)

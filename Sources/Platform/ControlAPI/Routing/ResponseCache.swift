@@ -1,0 +1,18 @@
+public import HTTPClient
+
+/// Decodes the responses of a route that is polled, but only those that differ from the last one.
+public struct ResponseCache<Request: Message, Response: Codable & Sendable> {
+    private let route: Route<Request, Response>
+    private var latest: [UInt16: (body: [UInt8], response: Response?)] = [:]
+
+    public init(_ route: Route<Request, Response>) { self.route = route }
+
+    /// Returns what ``Route/response(_:)`` would, for a result from `port`.
+    public mutating func response(_ result: HTTPResult, port: UInt16) -> Response? {
+        guard case .success(let answer) = result, answer.status == 200 else { return nil }
+        if let known = self.latest[port], known.body == answer.body { return known.response }
+        let response = self.route.response(result)
+        self.latest[port] = (answer.body, response)
+        return response
+    }
+}
