@@ -12,8 +12,9 @@ import time
 import types
 
 from client import Connection
-from cluster import Cluster, cpu_seconds, die_with_parent, resident_bytes
+from cluster import Cluster, die_with_parent
 from figures import Targets, median, table, text
+from idle import idle_use, use_table
 from throughput import TABLE, Target, fill, run_once, workloads, write_script
 
 REGION = "us-east-1"
@@ -48,16 +49,6 @@ def start(stack, settings, folder, place, hosts):
     }
 
 
-def idle(kinds, seconds):
-    """Percent of a core, and bytes, by kind of process."""
-    def spent():
-        return {kind: sum(map(cpu_seconds, pids)) for kind, pids in kinds.items()}
-    before = spent()
-    time.sleep(seconds)
-    return {kind: {"cpu": 100 * (after - before[kind]) / seconds, "resident": sum(map(resident_bytes, kinds[kind]))}
-            for kind, after in spent().items()}
-
-
 def run(settings):
     began = time.monotonic()
     works = [
@@ -69,7 +60,9 @@ def run(settings):
         doors = []
         for place, name in enumerate(("one machine", "attached")):
             cluster, kinds = start(stack, settings, folder, place, hosts=name == "attached")
-            results["idle"][name] = idle(kinds, 2 * settings.seconds)
+            # The supervisor's first polls and the elections of the new table are not idle time.
+            time.sleep(2)
+            results["idle"][name] = idle_use(kinds, 4 * settings.seconds)
             with Connection(cluster.state["gatewayPort"]) as connection:
                 fill(connection, REGION, works)
             doors.append((name, cluster.state["gatewayPort"], lambda kinds=kinds: kinds["gateway"] + kinds["nodes"]))
@@ -89,7 +82,8 @@ def run(settings):
     print(table(["operation", "attached, as a ratio", "CPU on one machine", "attached"], [
         [one["operation"], text(one["ratio"], digits=2), *(text(cpu, "µs") for cpu in one["cpu"])]
         for one in results["requests"]]))
-    print(table(["idle", "processes", "CPU", "memory"], [
-        [name, kind, text(use["cpu"], "%", 2), text(use["resident"] / 1e6, "MB")]
-        for name, kinds in results["idle"].items() for kind, use in kinds.items() if use["resident"]]))
-    return results, Targets(), time.monotonic() - began
+    print(use_table(results["idle"]))
+    goals = Targets()
+    goals.at_most("idle attached cluster, all processes",
+                  results["idle"]["attached"]["total"]["cpu"], 3, "% of a core", 2)
+    return results, goals, time.monotonic() - began

@@ -1,5 +1,7 @@
-"""What 500 idle tables cost in one-region, and how fast tables come and go."""
+"""What an idle default cluster and 500 idle tables cost, and how fast tables come and go."""
+import pathlib
 import time
+from typing import Any
 
 from client import Connection
 from cluster import (
@@ -38,6 +40,57 @@ def observe(cluster, seconds):
         for node in cluster.nodes}
 
 
+def wake_ups(pid: int) -> int:
+    """How often the threads of a process have blocked, each time to be woken again."""
+    return sum(
+        int(line.split()[1])
+        for path in pathlib.Path(f"/proc/{pid}/task").glob("*/status")
+        for line in path.read_text().splitlines() if line.startswith("voluntary_ctxt_switches"))
+
+
+def idle_use(kinds: dict[str, list[int]], seconds: float) -> dict[str, dict[str, float]]:
+    """Percent of a core, wake-ups a second and resident bytes, by kind of process and in total."""
+    def counters() -> dict[str, tuple[float, int]]:
+        return {kind: (sum(map(cpu_seconds, pids)), sum(map(wake_ups, pids)))
+                for kind, pids in kinds.items() if pids}
+
+    start, before = time.monotonic(), counters()
+    time.sleep(seconds)
+    elapsed, after = time.monotonic() - start, counters()
+    use = {
+        kind: {
+            "cpu": 100 * (cpu - before[kind][0]) / elapsed,
+            "wakeUps": (count - before[kind][1]) / elapsed,
+            "resident": sum(map(resident_bytes, kinds[kind])),
+        }
+        for kind, (cpu, count) in after.items()}
+    use["total"] = {key: sum(one[key] for one in use.values()) for key in ("cpu", "wakeUps", "resident")}
+    return use
+
+
+def use_table(clusters: dict[str, dict[str, dict[str, float]]]) -> str:
+    """The results of `idle_use` for several clusters, by name."""
+    return str(table(["idle", "processes", "CPU", "wake-ups/s", "memory"], [
+        [name, kind, text(use["cpu"], "%", 2), text(use["wakeUps"], digits=0),
+         text(use["resident"] / 1e6, "MB")]
+        for name, kinds in clusters.items() for kind, use in kinds.items()]))
+
+
+def default_cluster(settings: Any) -> dict[str, dict[str, float]]:
+    """Measures every process of an idle three-regions that has a global table."""
+    with Cluster(settings, "three-regions") as cluster:
+        cluster.create_table("global", regions=cluster.regions)
+        with Connection(cluster.gateway_port) as connection:
+            item = {"TableName": "global", "Item": {"pk": {"S": "one"}}}
+            connection.call("PutItem", item, cluster.regions[0])
+        cluster.wait_drained("global")
+        settle(cluster)
+        return idle_use({
+            "supervisor": [cluster.process.pid], "gateway": [cluster.state["gatewayPid"]],
+            "nodes": [node.pid for node in cluster.nodes],
+        }, settings.seconds)
+
+
 def timed(connection, region, operation, body, is_done):
     """Milliseconds from sending a request until its effect is seen."""
     start = time.monotonic()
@@ -48,6 +101,9 @@ def timed(connection, region, operation, body, is_done):
 
 def run(settings):
     start = time.monotonic()
+    settings.progress("idle: the default cluster with a global table")
+    default = default_cluster(settings)
+    print(use_table({"three-regions": default}))
     names = [f"idle-{number:03d}" for number in range(settings.tables)]
     with Cluster(settings, "one-region") as cluster:
         region = cluster.regions[0]
@@ -88,6 +144,7 @@ def run(settings):
              for key, state in (("before", before), ("after", after))}
     added = max(after[name]["resident"] - before[name]["resident"] for name in before) / 1e6
     targets = Targets()
+    targets.at_most("idle default cluster, all processes", default["total"]["cpu"], 2, "% of a core", 2)
     targets.below(f"CPU added by {len(names)} idle tables, all nodes",
                   total["after"] - total["before"], 3, "% of a core", 2)
     targets.below(f"memory added by {len(names)} idle tables, worst node", added, 60, "MB")
@@ -95,6 +152,6 @@ def run(settings):
     targets.below("DeleteTable to gone, p99", quantile(deleted, 0.99), 200, "ms")
     results = {
         "before": before, "after": after, "createMs": created, "deleteMs": deleted,
-        "groupsAtEnd": groups,
+        "groupsAtEnd": groups, "defaultCluster": default,
     }
     return results, targets, time.monotonic() - start

@@ -106,13 +106,17 @@ def run(settings):
             "ratio": median([one["rate"] / base["rate"] for one, base in zip(rounds[name], rounds["open"])]),
             "cpu": median([one["cpu"] for one in rounds[name]]),
             "more": median([one["cpu"] - base["cpu"] for one, base in zip(rounds[name], rounds[before])]),
+            "cpuRatio": median([one["cpu"] / base["cpu"] for one, base in zip(rounds[name], rounds[before])]),
         }
     print("GetItem through the gateway; processor time is the gateway's alone")
     print(table(["door", "requests/s", "ratio to open", "CPU", "more", "than"], [
         [name, text(one["rate"], digits=0), text(one["ratio"], digits=2), text(one["cpu"], "µs"),
          text(one["more"], "µs"), BASES[name]] for name, one in results.items()]))
     targets = Targets()
-    targets.at_most("a signature", results["signatures"]["more"], 4, "µs")
-    targets.at_most("policies, with reading the request", results["policies"]["more"], 2, "µs")
-    targets.at_most("TLS, against nginx's", results["TLS"]["more"], round(results["nginx, TLS"]["more"], 1), "µs")
+    targets.at_most("CPU with signatures, to an open gateway's", results["signatures"]["cpuRatio"], 1.2, "×", 2)
+    targets.at_most("CPU with policies, to that with signatures", results["policies"]["cpuRatio"], 1.1, "×", 2)
+    # Noise can hide what TLS adds to nginx, and the ratio is then unknown.
+    added = results["nginx, TLS"]["more"]
+    targets.at_most("CPU that TLS adds, to what it adds to nginx",
+                    results["TLS"]["more"] / added if added > 0 else None, 1, "×", 2)
     return results, targets, time.monotonic() - began
