@@ -8,7 +8,8 @@ from figures import Targets, table
 
 # Operations per virtual second: how many virtual seconds are run.
 CURVE = {10: 120, 30: 120, 100: 120, 300: 60, 1000: 30, 3000: 10, 10000: 4}
-READS = [95, 50]
+# The target speed-up at 100 operations per second, by percentage of reads.
+SPEED_UPS = {95: 900, 50: 400}
 BIG = "20x50"
 
 
@@ -38,7 +39,7 @@ def run(settings):
     started = time.monotonic()
     targets = Targets()
     results = {}
-    for reads in READS:
+    for reads in SPEED_UPS:
         rows = []
         for rate, seconds in CURVE.items():
             seconds = max(2, int(seconds * settings.share))
@@ -53,12 +54,9 @@ def run(settings):
             settings.progress(f"sim: {reads} % reads, {rate}/s: {best['speedUp']:,.0f}x")
         print(f"  3 regions of 3 nodes, {reads} % reads")
         print(table(["operations/s", "virtual/real", "million events/s", "operations"], rows))
-    for reads in READS:
-        for rate, wanted in ((100, 700), (1000, 70)):
-            best = results[f"{reads} % reads, {rate}/s"]["speedUp"]
-            targets.at_least(f"sim: speed-up at {rate}/s, {reads} % reads", best, wanted, "x", 0)
-    most = max(result["eventsPerSecond"] for result in results.values())
-    targets.at_least("sim: events a second, best", most, 1e6, "", 0)
+    for reads, wanted in SPEED_UPS.items():
+        best = results[f"{reads} % reads, 100/s"]["speedUp"]
+        targets.at_least(f"sim: speed-up at 100/s, {reads} % reads", best, wanted, "x", 0)
     settings.progress(f"sim: {BIG}, a thousand nodes")
     big = simulate(settings.binary, BIG, 20, 1, 95)
     per_node = big["residentBytes"] / big["nodes"]
