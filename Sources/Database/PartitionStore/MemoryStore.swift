@@ -6,10 +6,23 @@ import Primitives
 /// fails here first. A crash discards the pending batch; with ``losesUnflushed`` it also discards
 /// what was committed since the last flush, as it does to RocksDB without a log.
 public final class MemoryStore: ItemStore {
-    private enum Change {
-        case put(Space, [UInt8], [UInt8])
-        case delete(Space, [UInt8])
-        case deleteRange(Space, from: [UInt8], to: [UInt8])
+    private struct Change {
+        enum Kind { case put, delete, deleteRange }
+
+        var kind: Kind
+        var space: Space
+        var key: [UInt8]
+        /// The value of a put, or the end of a range.
+        var operand: [UInt8] = []
+
+        /// Applies the change, which is spent afterward.
+        mutating func apply(to table: inout SortedTable) {
+            switch self.kind {
+            case .put: table.put(self.key, taking: &self.operand)
+            case .delete: table.remove(self.key)
+            case .deleteRange: table.removeRange(self.key, self.operand)
+            }
+        }
     }
 
     @exclusivity(unchecked) private var tables = [SortedTable](
@@ -39,13 +52,14 @@ public final class MemoryStore: ItemStore {
 
     public func commit(turn: UInt64) throws(StoreError) {
         if let failure = self.commitFailure { throw failure }
-        self.pending.drain { change in
-            switch change {
-            case .put(let space, let key, let value):
-                self.tables[Int(space.rawValue)].put(key, value)
-            case .delete(let space, let key): self.tables[Int(space.rawValue)].remove(key)
-            case .deleteRange(let space, let from, let to):
-                self.tables[Int(space.rawValue)].removeRange(from, to)
+        // Changes are applied in place, so that no key or value is retained.
+        self.tables.withUnsafeMutableBufferPointer { tables in
+            self.pending.withUnsafeMutableBufferPointer { changes in
+                for index in changes.indices {
+                    let space = Int(changes[index].space.rawValue)
+                    precondition(space < tables.count, "every space has a table")
+                    changes[index].apply(to: &tables[space])
+                }
             }
         }
         self.discardPending()
@@ -65,8 +79,8 @@ public final class MemoryStore: ItemStore {
 
     /// Changes one record at once, for a host that keeps the batch itself.
     public func write(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
-        if let value {
-            self.tables[Int(space.rawValue)].put(key, value)
+        if var value {
+            self.tables[Int(space.rawValue)].put(key, taking: &value)
         } else {
             self.tables[Int(space.rawValue)].remove(key)
         }
@@ -122,16 +136,16 @@ public final class MemoryStore: ItemStore {
 
     public func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         self.pendingBytes += key.count + value.count
-        self.pending.append(.put(space, key, value))
+        self.pending.append(Change(kind: .put, space: space, key: key, operand: value))
     }
 
     public func delete(_ space: Space, _ key: [UInt8]) {
-        self.pending.append(.delete(space, key))
+        self.pending.append(Change(kind: .delete, space: space, key: key))
         self.pendingBytes += key.count
     }
 
     public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
-        self.pending.append(.deleteRange(space, from: from, to: to))
+        self.pending.append(Change(kind: .deleteRange, space: space, key: from, operand: to))
         self.pendingBytes += from.count + to.count
     }
 

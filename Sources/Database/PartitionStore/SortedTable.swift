@@ -16,16 +16,27 @@ struct SortedTable {
         var high: UInt64
         var low: UInt64
 
-        init(_ key: borrowing [UInt8]) {
-            (self.high, self.low) = key.withUnsafeBytes { bytes in
-                (Self.word(bytes, at: 0), Self.word(bytes, at: 8))
-            }
+        init(_ key: UnsafeRawBufferPointer) {
+            self.high = Self.word(key, at: 0)
+            self.low = Self.word(key, at: 8)
+        }
+
+        @inline(__always)
+        func order(_ other: Prefix) -> ScalarOrder {
+            if self.high != other.high { return self.high < other.high ? .less : .greater }
+            if self.low != other.low { return self.low < other.low ? .less : .greater }
+            return .equal
         }
 
         private static func word(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
             if offset + 8 <= bytes.count {
                 let word = bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
                 return UInt64(bigEndian: word)
+            }
+            if bytes.count >= 8 {
+                // Load the last eight bytes, and shift out those before the offset.
+                let word = bytes.loadUnaligned(fromByteOffset: bytes.count - 8, as: UInt64.self)
+                return UInt64(bigEndian: word) << (8 * (offset + 8 - bytes.count))
             }
             var word: UInt64 = 0
             for place in offset..<(offset + 8) {
@@ -39,23 +50,14 @@ struct SortedTable {
         var prefix: Prefix
         var key: [UInt8]
         var value: [UInt8]
+    }
 
-        /// Whether the entry's key is below another one.
-        @inline(__always)
-        func isBelow(_ prefix: Prefix, _ key: [UInt8]) -> Bool {
-            if self.prefix.high != prefix.high { return self.prefix.high < prefix.high }
-            if self.prefix.low != prefix.low { return self.prefix.low < prefix.low }
-            if min(self.key.count, key.count) <= Prefix.size { return self.key.count < key.count }
-            return ByteOrder.isLess(self.key, key)
-        }
-
-        @inline(__always)
-        func has(_ prefix: Prefix, _ key: [UInt8]) -> Bool {
-            guard self.prefix.high == prefix.high, self.prefix.low == prefix.low,
-                self.key.count == key.count
-            else { return false }
-            return key.count <= Prefix.size || ByteOrder.compare(self.key, key) == .equal
-        }
+    /// The position of the first key that is not below a given key; past the last run if none is.
+    private struct Position {
+        var run: Int
+        var offset: Int
+        /// Whether the key at this position is the given one.
+        var isMatch = false
     }
 
     /// Neighbouring entries, never none.
@@ -74,12 +76,8 @@ struct SortedTable {
 
         subscript(offset: Int) -> Entry { self.entries[offset] }
 
-        func has(_ prefix: Prefix, _ key: [UInt8], at offset: Int) -> Bool {
-            self.entries[offset].has(prefix, key)
-        }
-
-        mutating func replaceValue(at offset: Int, by value: consuming [UInt8]) {
-            self.entries[offset].value = value
+        mutating func swapValue(at offset: Int, with value: inout [UInt8]) {
+            swap(&self.entries[offset].value, &value)
         }
 
         mutating func insert(_ entry: Entry, at offset: Int) {
@@ -96,56 +94,30 @@ struct SortedTable {
             self.entries.removeSubrange(offsets)
             if let last = self.entries.last { self.lastPrefix = last.prefix }
         }
-
-        /// Whether all its keys are below another one.
-        @inline(__always)
-        func isBelow(_ prefix: Prefix, _ key: [UInt8]) -> Bool {
-            if self.lastPrefix.high != prefix.high { return self.lastPrefix.high < prefix.high }
-            if self.lastPrefix.low != prefix.low { return self.lastPrefix.low < prefix.low }
-            return self.entries[self.entries.count - 1].isBelow(prefix, key)
-        }
-
-        /// The offset of the first key that is not below `key`.
-        func lowerBound(_ prefix: Prefix, _ key: [UInt8]) -> Int {
-            self.entries.withUnsafeBufferPointer { entries in
-                var start = 0
-                var end = entries.count
-                while start < end {
-                    let middle = (start + end) / 2
-                    if entries[middle].isBelow(prefix, key) {
-                        start = middle + 1
-                    } else {
-                        end = middle
-                    }
-                }
-                return start
-            }
-        }
     }
 
-    private static let runMax = 128
+    private static let runMax = 64
 
     private var runs: [Run] = []
     private(set) var count = 0
 
     func value(_ key: [UInt8]) -> [UInt8]? {
-        let prefix = Prefix(key)
-        let place = self.lowerBound(prefix, key)
-        guard place.run < self.runs.count,
-            self.runs[place.run].has(prefix, key, at: place.offset)
-        else { return nil }
-        return self.runs[place.run][place.offset].value
+        let place = self.lowerBound(key)
+        return place.isMatch ? self.runs[place.run].entries[place.offset].value : nil
     }
 
-    mutating func put(_ key: consuming [UInt8], _ value: consuming [UInt8]) {
-        let prefix = Prefix(key)
-        var place = self.lowerBound(prefix, key)
-        if place.run < self.runs.count, self.runs[place.run].has(prefix, key, at: place.offset) {
-            self.runs[place.run].replaceValue(at: place.offset, by: value)
-            return
-        }
+    /// Stores `value` without retaining it, and leaves the previous value, if any, in its place.
+    mutating func put(_ key: [UInt8], taking value: inout [UInt8]) {
+        let place = self.lowerBound(key)
+        guard place.isMatch else { return self.insert(key, exchange(&value, with: []), at: place) }
+        self.runs[place.run].swapValue(at: place.offset, with: &value)
+    }
+
+    @inline(never)
+    private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at place: Position) {
+        var place = place
         self.count += 1
-        let entry = Entry(prefix: prefix, key: key, value: value)
+        let entry = Entry(prefix: key.withUnsafeBytes { Prefix($0) }, key: key, value: value)
         if self.runs.isEmpty {
             self.runs.append(Run([entry]))
             return
@@ -163,10 +135,8 @@ struct SortedTable {
     }
 
     mutating func remove(_ key: [UInt8]) {
-        let prefix = Prefix(key)
-        let place = self.lowerBound(prefix, key)
-        guard place.run < self.runs.count, self.runs[place.run].has(prefix, key, at: place.offset)
-        else { return }
+        let place = self.lowerBound(key)
+        guard place.isMatch else { return }
         self.count -= 1
         self.runs[place.run].remove(place.offset..<place.offset + 1)
         if self.runs[place.run].isEmpty { self.runs.remove(at: place.run) }
@@ -174,8 +144,8 @@ struct SortedTable {
 
     mutating func removeRange(_ from: [UInt8], _ to: [UInt8]) {
         guard ByteOrder.isLess(from, to) else { return }
-        let first = self.lowerBound(Prefix(from), from)
-        let last = self.lowerBound(Prefix(to), to)
+        let first = self.lowerBound(from)
+        let last = self.lowerBound(to)
         guard (first.run, first.offset) < (last.run, last.offset) else { return }
         if first.run == last.run {
             self.count -= last.offset - first.offset
@@ -198,13 +168,15 @@ struct SortedTable {
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) {
         if reverse { return self.scanBackwards(from: from, to: to, visit) }
-        var place = self.lowerBound(Prefix(from), from)
+        var place = self.lowerBound(from)
         while place.run < self.runs.count {
             let entry = self.runs[place.run][place.offset]
             if let to, !ByteOrder.isLess(entry.key, to) { return }
             guard Self.show(entry, visit) else { return }
             place.offset += 1
-            if place.offset == self.runs[place.run].count { place = (place.run + 1, 0) }
+            if place.offset == self.runs[place.run].count {
+                place = Position(run: place.run + 1, offset: 0)
+            }
         }
     }
 
@@ -213,11 +185,11 @@ struct SortedTable {
         to: [UInt8]?,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) {
-        var place = to.map { self.lowerBound(Prefix($0), $0) } ?? (run: self.runs.count, offset: 0)
+        var place = to.map { self.lowerBound($0) } ?? Position(run: self.runs.count, offset: 0)
         while true {
             if place.offset == 0 {
                 guard place.run > 0 else { return }
-                place = (run: place.run - 1, offset: self.runs[place.run - 1].count)
+                place = Position(run: place.run - 1, offset: self.runs[place.run - 1].count)
             }
             place.offset -= 1
             let entry = self.runs[place.run][place.offset]
@@ -235,18 +207,52 @@ struct SortedTable {
         }
     }
 
-    /// The place of the first key that is not below `key`; behind the last run if there is none.
-    private func lowerBound(_ prefix: Prefix, _ key: [UInt8]) -> (run: Int, offset: Int) {
-        // A pointer, because what is in an array is otherwise retained at every step.
-        let run = self.runs.withUnsafeBufferPointer { runs in
-            var low = 0
-            var high = runs.count
-            while low < high {
-                let middle = (low + high) / 2
-                if runs[middle].isBelow(prefix, key) { low = middle + 1 } else { high = middle }
+    private func lowerBound(_ key: [UInt8]) -> Position {
+        // Buffers, because an element of an array is otherwise retained at every step.
+        key.withUnsafeBytes { key in
+            self.runs.withUnsafeBufferPointer { runs in
+                let prefix = Prefix(key)
+                let (run, _) = Self.search(count: runs.count) { index in
+                    let order = runs[index].lastPrefix.order(prefix)
+                    guard order == .equal else { return order }
+                    return Self.order(runs[index].entries[runs[index].count - 1].key, key)
+                }
+                guard run < runs.count else { return Position(run: run, offset: 0) }
+                let (offset, isMatch) = runs[run].entries.withUnsafeBufferPointer { entries in
+                    Self.search(count: entries.count) { index in
+                        let order = entries[index].prefix.order(prefix)
+                        return order == .equal ? Self.order(entries[index].key, key) : order
+                    }
+                }
+                return Position(run: run, offset: offset, isMatch: isMatch)
             }
-            return low
         }
-        return (run, run < self.runs.count ? self.runs[run].lowerBound(prefix, key) : 0)
+    }
+
+    /// Finds the first index whose order is not `less` by binary search.
+    @inline(__always)
+    private static func search(
+        count: Int,
+        _ order: (Int) -> ScalarOrder
+    ) -> (index: Int, isMatch: Bool) {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low &+ high) >> 1
+            switch order(middle) {
+            case .less: low = middle &+ 1
+            case .greater: high = middle
+            case .equal: return (middle, true)
+            }
+        }
+        return (low, false)
+    }
+
+    /// Compares two keys that have the same prefix.
+    @inline(__always)
+    private static func order(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
+        guard min(stored.count, key.count) > Prefix.size else {
+            return stored.count == key.count ? .equal : stored.count < key.count ? .less : .greater
+        }
+        return stored.withUnsafeBytes { ByteOrder.compare($0, key) }
     }
 }
