@@ -20,14 +20,14 @@ final class Run: WorldObserver {
     let world: World
     let clients: Clients
     let injector: Injector
-    private var checks: CrossChecks
+    @exclusivity(unchecked) private var checks: CrossChecks
     var random: SplitMix64
     /// What went wrong, in the order in which it was seen; the first decides.
     private(set) var failures: [Failure] = []
     private(set) var phase = Phase.setup
     /// Parts of the run in virtual time.
     private(set) var clientsBegan = World.start
-    private var turnsLooked: UInt64 = 0
+    @exclusivity(unchecked) private var turnsLooked: UInt64 = 0
     private(set) var nodeNames: [NodeName] = []
     /// By region: faults that keep it out of the table, and whether a change is under way.
     private var leaves: [Int]
@@ -35,7 +35,7 @@ final class Run: WorldObserver {
     /// An operator waits for the answer to a change of indexes.
     var isChangingIndexes = false
     var sweeps = SweepWatch()
-    private var clocks: ClockWatch
+    @exclusivity(unchecked) private var clocks: ClockWatch
     /// The operators of the second table.
     private let churn: Churn?
     let bank: Bank?
@@ -43,7 +43,7 @@ final class Run: WorldObserver {
     private(set) var archivist: Archivist?
     private(set) var caches: CacheStage?
     private(set) var watcher: Watcher?
-    private(set) var strong: StrongOperator?
+    @exclusivity(unchecked) private(set) var strong: StrongOperator?
     /// Nil unless the scenario has a targeted fault.
     private(set) var targeted: TargetedStage?
 
@@ -380,9 +380,10 @@ final class Run: WorldObserver {
                 && self.world.backlog(among: all) == 0
                 && self.world.agrees(on: RequestForms.table, in: all)
                 && self.world.machines.allSatisfy { !$0.isSyncing }
-                && self.tableFault(in: all) == nil && self.churn?.fault == nil
                 && self.world.agreesOnTransactions(in: all) && self.ringFault == nil
                 && self.world.unfinishedSuccession(in: all) == nil
+                // These two read whole streams, so they come last.
+                && self.tableFault(in: all) == nil && self.churn?.fault == nil
         }
         if !agrees { self.fail(.convergence, self.disagreement(all)) }
         return agrees

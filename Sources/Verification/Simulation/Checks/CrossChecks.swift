@@ -17,6 +17,7 @@ struct CrossChecks {
 
     /// What is known of one group from all its replicas together.
     private struct Record {
+        let key: GroupKey
         /// Who led a term; terms are few.
         var leaders: [(term: Term, replica: ReplicaID)] = []
         /// Hashes of entries by position, with the term before them.
@@ -28,7 +29,7 @@ struct CrossChecks {
         /// Machines whose replica leads now, in some term.
         var leading: [Int] = []
         /// By machine: how far it had applied when it was last seen, and on disks that it has lost.
-        var applied: [Int: (incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = [:]
+        var applied: [(machine: Int, incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = []
     }
 
     private struct Position: Hashable {
@@ -41,11 +42,15 @@ struct CrossChecks {
         var view: GroupView
         /// Everything in its log up to here was compared.
         var compared: LogIndex
+        /// The index of its group in `records`.
+        var record: Int
     }
 
-    private var records: [GroupKey: Record] = [:]
+    private var records: [Record] = []
+    /// The index of each group in `records`.
+    private var indexes: [GroupKey: Int] = [:]
     /// Groups that several machines lead, each in a term of its own.
-    private var contested: [GroupKey] = []
+    private var contested: [Int] = []
     /// By machine and slot.
     private var seen: [[Seen?]]
     private var moves = MoveChecks()
@@ -60,19 +65,25 @@ struct CrossChecks {
     }
 
     private mutating func forget(_ slot: Int, of machine: Machine) {
-        let old = self.seen[machine.index][slot]?.view
+        let old = self.seen[machine.index][slot]
         self.seen[machine.index][slot] = nil
-        guard let old, old.isLeader else { return }
-        self.note(machine, leads: false, GroupKey(region: machine.region, group: old.id))
+        guard let old, old.view.isLeader else { return }
+        self.note(machine, leads: false, old.record)
     }
 
-    private mutating func note(_ machine: Machine, leads: Bool, _ key: GroupKey) {
-        var leading = self.records[key, default: Record()].leading
-        leading.removeAll { $0 == machine.index }
-        if leads { leading.append(machine.index) }
-        self.records[key, default: Record()].leading = leading
-        self.contested.removeAll { $0 == key }
-        if leading.count > 1 { self.contested.append(key) }
+    private mutating func note(_ machine: Machine, leads: Bool, _ record: Int) {
+        self.records[record].leading.removeAll { $0 == machine.index }
+        if leads { self.records[record].leading.append(machine.index) }
+        self.contested.removeAll { $0 == record }
+        if self.records[record].leading.count > 1 { self.contested.append(record) }
+    }
+
+    /// Returns the index of a group's record, and adds the record if it is missing.
+    private mutating func index(of key: GroupKey) -> Int {
+        if let index = self.indexes[key] { return index }
+        self.indexes[key] = self.records.count
+        self.records.append(Record(key: key))
+        return self.records.count - 1
     }
 
     private mutating func complain(_ text: String) {
@@ -94,9 +105,9 @@ struct CrossChecks {
         if world.census.layout.version > 0, let text = self.moves.turned(machine, world) {
             self.complain(text)
         }
-        for key in self.contested where key.region == machine.region {
-            guard self.records[key]!.leading.contains(machine.index) else { continue }
-            self.checkLeases(key, world)
+        for record in self.contested where self.records[record].key.region == machine.region {
+            guard self.records[record].leading.contains(machine.index) else { continue }
+            self.checkLeases(record, world)
         }
     }
 
@@ -110,7 +121,8 @@ struct CrossChecks {
             $0.view.id == view.id && $0.view.replica == view.replica ? $0 : nil
         }
         let old = seen?.view
-        let key = GroupKey(region: machine.region, group: view.id)
+        let record =
+            seen?.record ?? self.index(of: GroupKey(region: machine.region, group: view.id))
         let place = { "\(world.name(machine.index)), group \(view.id.number)" }
         if view.applied > view.commit || view.commit > view.last.index {
             self.complain(
@@ -134,31 +146,35 @@ struct CrossChecks {
         if old?.last != view.last || old?.term != view.term {
             // What was truncated and written anew is compared from the committed part on.
             compared = min(compared, max(view.commit, view.base.index))
-            compared = self.compare(view, from: compared, key, process, place)
+            compared = self.compare(view, from: compared, record, process, place)
         }
         if old?.isLeader != view.isLeader || (view.isLeader && old?.term != view.term) {
-            self.leadershipChanged(view, key, machine, process, place)
+            self.leadershipChanged(view, record, machine, process, place)
         }
         if view.commit > (old?.commit ?? view.base.index) {
-            self.committed(view, from: old?.commit ?? view.base.index, key, process, place)
+            self.committed(view, from: old?.commit ?? view.base.index, record, process, place)
         }
-        if view.id != .catalog { self.checkRefill(view, key, machine, place) }
-        self.seen[machine.index][view.slot] = Seen(view: view, compared: compared)
+        if view.id != .catalog { self.checkRefill(view, record, machine, place) }
+        self.seen[machine.index][view.slot] = Seen(view: view, compared: compared, record: record)
     }
 
     /// Reads may be stale, but a new disk does not show a partition's past to them.
     private mutating func checkRefill(
         _ view: GroupView,
-        _ key: GroupKey,
+        _ record: Int,
         _ machine: Machine,
         _ place: () -> String
     ) {
         let incarnation = view.replica.incarnation
-        let former = self.records[key]?.applied[machine.index] ?? (incarnation, .zero, .zero)
-        let lost = former.incarnation == incarnation ? former.lost : max(former.lost, former.latest)
-        self.records[key, default: Record()].applied[machine.index] = (
-            incarnation, view.applied, lost
-        )
+        let known = self.records[record].applied.firstIndex { $0.machine == machine.index }
+        var lost = LogIndex.zero
+        if let known {
+            let former = self.records[record].applied[known]
+            lost = former.incarnation == incarnation ? former.lost : max(former.lost, former.latest)
+            self.records[record].applied[known] = (machine.index, incarnation, view.applied, lost)
+        } else {
+            self.records[record].applied.append((machine.index, incarnation, view.applied, lost))
+        }
         guard view.answersReads, view.last.index < lost else { return }
         self.complain(
             "\(place()): serves reads with a log up to \(view.last.index.value), but "
@@ -170,18 +186,18 @@ struct CrossChecks {
     private mutating func compare(
         _ view: GroupView,
         from: LogIndex,
-        _ key: GroupKey,
+        _ record: Int,
         _ process: Machine.Process,
         _ place: () -> String
     ) -> LogIndex {
         guard view.last.index > from else { return from }
         let first = LogIndex(from.value + 1)
+        let last = view.last.index
         guard
-            let entries = process.loop.node.entries(
-                from: first,
-                through: view.last.index,
-                slot: view.slot
-            ), var previous = process.loop.ask({ $0.term(at: from, slot: view.slot) })
+            let entries = process.loop.ask({
+                $0.entries(from: first, through: last, slot: view.slot)
+            }),
+            var previous = process.loop.ask({ $0.term(at: from, slot: view.slot) })
         else { return from }
         var reached = from
         for entry in entries {
@@ -190,13 +206,13 @@ struct CrossChecks {
                 entry.payload,
                 seed: previous.value << 8 | UInt64(entry.kind.rawValue)
             )
-            if let known = self.records[key, default: Record()].entries[position], known != hash {
+            let known = self.records[record].entries.updateValue(hash, forKey: position)
+            if let known, known != hash {
                 self.complain(
                     "\(place()): entry \(entry.index.value) of term \(entry.term.value) "
                         + "differs from another replica's (log matching)"
                 )
             }
-            self.records[key, default: Record()].entries[position] = hash
             previous = entry.term
             reached = entry.index
         }
@@ -205,14 +221,14 @@ struct CrossChecks {
 
     private mutating func leadershipChanged(
         _ view: GroupView,
-        _ key: GroupKey,
+        _ record: Int,
         _ machine: Machine,
         _ process: Machine.Process,
         _ place: () -> String
     ) {
-        self.note(machine, leads: view.isLeader, key)
+        self.note(machine, leads: view.isLeader, record)
         guard view.isLeader else { return }
-        if let known = self.records[key]!.leaders.first(where: { $0.term == view.term }) {
+        if let known = self.records[record].leaders.first(where: { $0.term == view.term }) {
             if known.replica != view.replica {
                 self.complain(
                     "\(place()): leads term \(view.term.value), which node "
@@ -220,11 +236,11 @@ struct CrossChecks {
                 )
             }
         } else {
-            self.records[key]!.leaders.append((view.term, view.replica))
+            self.records[record].leaders.append((view.term, view.replica))
         }
         // Leader completeness (§5.4): what earlier terms committed is in the log.
-        guard let commit = self.records[key]!.commits.last(where: { $0.term < view.term }),
-            let position = self.records[key]!.committed[commit.index.value],
+        guard let commit = self.records[record].commits.last(where: { $0.term < view.term }),
+            let position = self.records[record].committed[commit.index.value],
             commit.index > view.base.index
         else { return }
         let term = process.loop.ask { $0.term(at: commit.index, slot: view.slot) }
@@ -241,7 +257,7 @@ struct CrossChecks {
     private mutating func committed(
         _ view: GroupView,
         from: LogIndex,
-        _ key: GroupKey,
+        _ record: Int,
         _ process: Machine.Process,
         _ place: () -> String
     ) {
@@ -252,33 +268,36 @@ struct CrossChecks {
                 continue
             }
             let position = Position(index: index.value, term: term.value)
-            let known = self.records[key, default: Record()].committed[index.value]
+            let known = self.records[record].committed.updateValue(position, forKey: index.value)
             if let known, known != position {
                 self.complain(
                     "\(place()): commits entry \(index.value) of term \(term.value); "
                         + "of term \(known.term) elsewhere (state machine safety)"
                 )
             }
-            self.records[key]!.committed[index.value] = position
         }
-        let last = self.records[key, default: Record()].commits.last
+        let last = self.records[record].commits.last
         if last == nil || last!.index < view.commit {
             if let last, last.term == view.term {
-                self.records[key]!.commits[self.records[key]!.commits.count - 1].index = view.commit
+                self.records[record].commits[self.records[record].commits.count - 1].index =
+                    view.commit
             } else if last == nil || last!.term < view.term {
-                self.records[key]!.commits.append((view.term, view.commit))
+                self.records[record].commits.append((view.term, view.commit))
             }
         }
     }
 
-    private mutating func checkLeases(_ key: GroupKey, _ world: World) {
-        let holders = self.records[key]!.leading.filter { index in
-            world.machines[index].process?.loop.node.answersAlone(for: key.group, now: world.uptime)
+    private mutating func checkLeases(_ record: Int, _ world: World) {
+        let group = self.records[record].key.group
+        let holders = self.records[record].leading.filter { index in
+            world.machines[index].process?.loop.ask {
+                $0.answersAlone(for: group, now: world.uptime)
+            }
                 ?? false
         }
         if holders.count > 1 {
             let names = holders.map { world.name($0) }.joined(separator: " and ")
-            self.complain("\(names) both hold the lease of group \(key.group.number)")
+            self.complain("\(names) both hold the lease of group \(group.number)")
         }
     }
 }

@@ -65,7 +65,7 @@ struct MoveChecks {
         let version = process.loop.ask { $0.catalogVersion }
         let before = self.hosted[machine.index] ?? Hosted()
         guard before.versions != (version, version) else { return nil }
-        let names = process.loop.node.groupViews.map { (id: $0.id, replica: $0.replica) }
+        let names = process.loop.ask { $0.groupViews }.map { (id: $0.id, replica: $0.replica) }
         self.hosted[machine.index] = Hosted(names: names, versions: (before.versions.1, version))
         for name in before.names
         where !names.contains(where: { $0 == name }) && process.loop.node.isPlaced(name.id) {

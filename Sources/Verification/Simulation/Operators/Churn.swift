@@ -194,7 +194,7 @@ final class Churn {
     func turned(_ machine: Machine) -> String? {
         guard let process = machine.process else { return nil }
         self.turns += 1
-        let version = process.loop.node.tableVersion(Self.table)
+        let version = process.loop.ask { $0.tableVersion(Self.table) }
         if version != self.seen[machine.index] {
             self.seen[machine.index] = version
             if let fault = self.look(at: process.loop.node.sharedTable(Self.table), machine) {
