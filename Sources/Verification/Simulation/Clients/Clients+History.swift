@@ -54,7 +54,7 @@ extension Clients {
     }
 
     func keyName(text: [UInt8]) -> KeyName {
-        self.history!.names.key(text, table: Array(RequestForms.table.utf8))
+        self.history!.names.key(text, table: RequestForms.tableBytes)
     }
 
     func keyName(stored key: [UInt8]) -> KeyName {

@@ -163,12 +163,10 @@ extension Clients {
 
     private func goOn(_ pending: Pending, with rest: WideOperation?) {
         guard let rest, !rest.isEmpty else { return self.release(pending, mayRetry: false) }
-        var next = pending
-        next.drawn.kind = .wide(rest)
         if case .walk = rest {
-            next.attempt = 0
-            self.askLater(next, within: .microseconds(100))
+            self.askLater(pending.continued(with: rest, attempt: 0), within: .microseconds(100))
         } else if pending.attempt < Self.attemptsMax, self.isAsking {
+            let next = pending.continued(with: rest, attempt: pending.attempt)
             self.askLater(next, within: .milliseconds(50) << UInt64(pending.attempt - 1))
         } else {
             self.release(pending, mayRetry: false)

@@ -18,15 +18,45 @@ final class Clients {
         var isBusy = false
     }
 
-    /// A request under way.
-    struct Pending {
-        var id: UInt64
-        var client: Int
-        var drawn: DrawnOperation
-        var attempt: Int
-        var operation: DynamoAPI.Operation
+    /// A request in flight; a class, because an operation is expensive to copy.
+    final class Pending {
+        let id: UInt64
+        let client: Int
+        let drawn: DrawnOperation
+        let attempt: Int
+        let operation: DynamoAPI.Operation
         /// The items of a batch.
-        var parts: [Part] = []
+        let parts: [Part]
+
+        init(
+            id: UInt64,
+            client: Int,
+            drawn: DrawnOperation,
+            attempt: Int,
+            operation: DynamoAPI.Operation,
+            parts: [Part] = []
+        ) {
+            self.id = id
+            self.client = client
+            self.drawn = drawn
+            self.attempt = attempt
+            self.operation = operation
+            self.parts = parts
+        }
+
+        /// Returns a copy whose retry sends the remainder of a batch, query or scan.
+        func continued(with rest: WideOperation, attempt: Int) -> Pending {
+            var drawn = self.drawn
+            drawn.kind = .wide(rest)
+            return Pending(
+                id: self.id,
+                client: self.client,
+                drawn: drawn,
+                attempt: attempt,
+                operation: self.operation,
+                parts: self.parts
+            )
+        }
     }
 
     struct Counts {
@@ -77,9 +107,9 @@ final class Clients {
     /// Regions that may have left it.
     @exclusivity(unchecked) var leaving: [Int] = []
     /// Takes those requests that go through a cache.
-    var detour: ((Pending) -> Bool)?
+    @exclusivity(unchecked) var detour: ((Pending) -> Bool)?
     /// Nil where clients ask regions themselves.
-    var routes: RouteStage?
+    @exclusivity(unchecked) var routes: RouteStage?
     /// Nil until a request fault begins.
     @exclusivity(unchecked) var rules: RequestRules?
     /// Requests that a slow endpoint is delaying.
@@ -114,7 +144,7 @@ final class Clients {
         var history = history
         let forms = self.forms
         self.keyNames = (0..<plan.keys).map { key in
-            history?.names.key(forms.historyKey(key), table: Array(RequestForms.table.utf8))
+            history?.names.key(forms.historyKey(key), table: RequestForms.tableBytes)
                 ?? KeyName(UInt32(key))
         }
         self.history = history
@@ -212,7 +242,7 @@ final class Clients {
         if case .wide(let wide) = drawn.kind {
             return self.wideRequest(wide, drawn, id: id, client: client, attempt: attempt)
         }
-        let write = RequestForms.writeName(id)
+        let write = drawn.kind.isGet && !drawn.isStatement ? [] : RequestForms.writeName(id)
         var condition = WriteCondition.none
         let operation: DynamoAPI.Operation
         let attributes = self.attributes(of: id, isUpdate: drawn.kind == .update)
@@ -295,7 +325,9 @@ final class Clients {
         if let place = machine.requests.firstIndex(of: number) {
             machine.requests.remove(at: place)
         }
-        if let done = self.orders.removeValue(forKey: number) { return done(answer) }
+        if !self.orders.isEmpty, let done = self.orders.removeValue(forKey: number) {
+            return done(answer)
+        }
         self.answered(number, answer)
     }
 

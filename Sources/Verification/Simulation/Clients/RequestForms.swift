@@ -6,6 +6,7 @@ import NodeCore
 /// name `w`, a counter `n` that updates add to, and what indexes and the time to live look at.
 struct RequestForms {
     static let table = "items"
+    static let tableBytes = Array(RequestForms.table.utf8)
     private static let update = Array("SET w = :w ADD n :one".utf8)
     private static let one = ValueBinding(":one", .number(DecimalNumber(1)))
 
@@ -40,7 +41,19 @@ struct RequestForms {
 
     static func keyName(_ number: Int) -> [UInt8] { Array("k\(number)".utf8) }
 
-    static func writeName(_ id: UInt64) -> [UInt8] { Array("w\(id)".utf8) }
+    /// Returns a name such as `w17`; string interpolation is several times slower.
+    static func writeName(_ id: UInt64) -> [UInt8] {
+        var digits = 1
+        var rest = id
+        while rest >= 10 { (rest, digits) = (rest / 10, digits + 1) }
+        var name = [UInt8](repeating: UInt8(ascii: "w"), count: 1 + digits)
+        rest = id
+        for index in (1...digits).reversed() {
+            name[index] = UInt8(ascii: "0") + UInt8(rest % 10)
+            rest /= 10
+        }
+        return name
+    }
 
     /// Under a sort key four items share a partition key.
     static func partition(of number: Int, _ plan: TablePlan) -> [UInt8] {

@@ -24,6 +24,20 @@ public struct WorkloadPlan: Equatable, Sendable {
             self.put + self.update + self.conditionalPut + self.delete + self.strongGet
                 + self.eventualGet
         }
+
+        /// Returns the operation for a random number below ``total``.
+        func kind(at number: UInt64) -> DrawnOperation.Kind {
+            var bound: UInt64 = 0
+            func isWithin(_ weight: UInt64) -> Bool {
+                bound += weight
+                return number < bound
+            }
+            if isWithin(self.put) { return .put }
+            if isWithin(self.update) { return .update }
+            if isWithin(self.conditionalPut) { return .conditionalPut }
+            if isWithin(self.delete) { return .delete }
+            return isWithin(self.strongGet) ? .strongGet : .eventualGet
+        }
     }
 
     /// The clients that ask one region ask another one from then on; regions are ranks.
@@ -111,7 +125,7 @@ public struct WorkloadPlan: Equatable, Sendable {
 struct DrawnOperation {
     enum Kind: Equatable {
         case put, update, conditionalPut, delete, strongGet, eventualGet
-        case wide(WideOperation)
+        indirect case wide(WideOperation)
 
         var isGet: Bool { self == .strongGet || self == .eventualGet }
 
@@ -162,7 +176,8 @@ struct WorkloadSource {
         var region = self.random.one(of: self.plan.regions)
         let isHot = self.random.chance(self.plan.hotPercent, outOf: 100)
         let place = self.random.next()
-        var kind = self.kind(self.random.below(self.plan.mix.total))
+        let draw = self.random.below(self.plan.mix.total)
+        var kind = self.plan.mix.kind(at: draw)
         let wantsAbsence = self.random.chance(1, outOf: 3)
         let reach = isHot ? max(1, self.plan.keys / 10) : self.plan.keys
         let key = Int(place % UInt64(reach))
@@ -195,20 +210,6 @@ struct WorkloadSource {
 
     /// Drawn at the end of a run: one draw more or less than in another run of the seed shows.
     mutating func unseed() -> UInt64 { self.random.next() ^ self.wide.unseed() }
-
-    private func kind(_ number: UInt64) -> DrawnOperation.Kind {
-        let mix = self.plan.mix
-        var rest = number
-        let weights: [(UInt64, DrawnOperation.Kind)] = [
-            (mix.put, .put), (mix.update, .update), (mix.conditionalPut, .conditionalPut),
-            (mix.delete, .delete), (mix.strongGet, .strongGet),
-        ]
-        for (weight, kind) in weights {
-            if rest < weight { return kind }
-            rest -= weight
-        }
-        return .eventualGet
-    }
 }
 
 extension Scenario {

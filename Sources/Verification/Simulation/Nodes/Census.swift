@@ -8,7 +8,9 @@ import Primitives
 /// once that is drained. Unlike one it tells some nodes late, and starts new ones at once.
 final class Census {
     /// Without the spares that were never added.
-    private(set) var layout: ClusterLayout
+    @exclusivity(unchecked) private(set) var layout: ClusterLayout
+    /// A cache of the listed machines by region; empty after a node's standing changes.
+    @exclusivity(unchecked) private var listed: [[Machine]] = []
     /// By node: the layout that its process has, and the one that changed its standing last.
     private var known: [UInt64]
     private var changedAt: [UInt64]
@@ -35,6 +37,17 @@ final class Census {
 
     /// It was added, and is not gone.
     func isListed(_ node: Int) -> Bool { (self.standing(node) ?? .gone) != .gone }
+
+    /// Returns the listed machines of a region.
+    func machines(in region: Int) -> [Machine] {
+        if self.listed.isEmpty {
+            self.listed = self.world.plan.regions.map { _ in [] }
+            for machine in self.world.machines where self.isListed(machine.index) {
+                self.listed[Int(machine.region.rank)].append(machine)
+            }
+        }
+        return self.listed.indices.contains(region) ? self.listed[region] : []
+    }
 
     func isLeaving(_ node: Int) -> Bool { self.standing(node) == .leaving }
 
@@ -134,6 +147,7 @@ final class Census {
 
     private func set(_ node: Int, _ standing: ClusterLayout.Standing) {
         self.layout.members[node].standing = standing
+        self.listed = []
         self.changedAt[node] = self.layout.version
         let region = self.world.regionOfNode[node]
         self.groupsAtChange[region] = self.world.groups(in: region)

@@ -4,7 +4,7 @@ import Primitives
 ///
 /// Entries are plain words and name things by number: there are millions of them. The sequence
 /// number makes the order total, and so the same in every run.
-struct Agenda {
+struct Agenda: ~Copyable {
     /// What an entry stands for, and what its number is of.
     enum Kind: UInt8 {
         /// A machine.
@@ -39,24 +39,49 @@ struct Agenda {
         }
     }
 
+    /// An entry is imminent if it is due within this span.
+    private static var horizon: Nanoseconds { .milliseconds(2) }
+    private static var imminentMax: Int { 32 }
+
+    /// Imminent entries in order, which would otherwise sift through the whole heap twice.
+    private var imminent = Deque<Entry>()
+    /// All other entries.
     private var heap = Heap<Entry>()
     private var sequence: UInt64 = 0
+    /// The time of the entry that was removed last.
+    private var now: UInt64 = 0
 
     mutating func plan(_ kind: Kind, _ number: Int, _ life: UInt32 = 0, at instant: Instant) {
         self.sequence += 1
-        self.heap.insert(
-            Entry(
-                at: instant.nanoseconds,
-                order: self.sequence << 8 | UInt64(kind.rawValue),
-                number: UInt32(number),
-                life: life
-            )
+        let entry = Entry(
+            at: instant.nanoseconds,
+            order: self.sequence << 8 | UInt64(kind.rawValue),
+            number: UInt32(number),
+            life: life
         )
+        var index = self.imminent.count
+        guard entry.at &- self.now < Self.horizon, index < Self.imminentMax else {
+            return self.heap.insert(entry)
+        }
+        self.imminent.append(entry)
+        while index > 0, entry.at < self.imminent[index - 1].at {
+            let later = self.imminent[index - 1]
+            self.imminent[index] = later
+            index -= 1
+            self.imminent[index] = entry
+        }
     }
 
     /// Takes out the first entry if it is due by `limit`.
     mutating func pop(by limit: UInt64) -> Entry? {
-        guard let at = self.heap.first?.at, at <= limit else { return nil }
-        return self.heap.removeFirst()
+        let next: Entry? = self.imminent.isEmpty ? nil : self.imminent[0]
+        if let first = self.heap.first, next.map({ first < $0 }) ?? true {
+            guard first.at <= limit else { return nil }
+            self.now = first.at
+            return self.heap.removeFirst()
+        }
+        guard let next, next.at <= limit else { return nil }
+        self.now = next.at
+        return self.imminent.removeFirst()
     }
 }

@@ -12,6 +12,24 @@ final class DiskFiles: SegmentFiles {
         var bytes: [UInt8]
         /// Up to where anything of its present life was written.
         var end = 0
+
+        /// Pads the file with zeros up to a size.
+        mutating func extend(to size: Int) {
+            guard self.bytes.count < size else { return }
+            // Sealing a segment appends its index, which should not move the whole file.
+            if self.bytes.isEmpty { self.bytes.reserveCapacity(size + size / 8) }
+            // `repeatElement` would append byte by byte.
+            self.bytes += [UInt8](repeating: 0, count: size - self.bytes.count)
+        }
+
+        /// Overwrites bytes inside the file.
+        mutating func write(_ source: UnsafeRawBufferPointer, at offset: Int) {
+            let end = offset + source.count
+            self.bytes.withUnsafeMutableBytes {
+                UnsafeMutableRawBufferPointer(rebasing: $0[offset..<end]).copyMemory(from: source)
+            }
+            self.end = max(self.end, end)
+        }
     }
 
     /// A write that is not certainly on the platter, and what was there before it.
@@ -51,11 +69,9 @@ final class DiskFiles: SegmentFiles {
     func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         if let refusal = self.refusal { throw refusal }
         self.forget(number)
-        var content = self.spares.popLast() ?? []
-        if content.count < bytes {
-            content.append(contentsOf: repeatElement(0, count: bytes - content.count))
-        }
-        self.files.append(File(number: number, bytes: content))
+        var file = File(number: number, bytes: self.spares.popLast() ?? [])
+        file.extend(to: bytes)
+        self.files.append(file)
     }
 
     func write(
@@ -68,19 +84,12 @@ final class DiskFiles: SegmentFiles {
         var count = bytes.count
         if let percent = self.cutsNextWrite { count = count * percent / 100 }
         let end = offset + count
-        if self.files[place].bytes.count < end {
-            let missing = end - self.files[place].bytes.count
-            self.files[place].bytes.append(contentsOf: repeatElement(0, count: missing))
-        }
+        if self.files[place].bytes.count < end { self.files[place].extend(to: end) }
         if self.losesPower {
             let former = Array(self.files[place].bytes[offset..<end])
             self.unsynced.append(Unsynced(number: number, offset: offset, former: former))
         }
-        self.files[place].bytes.withUnsafeMutableBytes {
-            UnsafeMutableRawBufferPointer(rebasing: $0[offset..<end])
-                .copyMemory(from: UnsafeRawBufferPointer(rebasing: bytes[..<count]))
-        }
-        self.files[place].end = max(self.files[place].end, end)
+        self.files[place].write(UnsafeRawBufferPointer(rebasing: bytes[..<count]), at: offset)
         if self.cutsNextWrite != nil { throw .io("the process died") }
     }
 

@@ -9,7 +9,7 @@ final class DiskItems: ItemStore {
         var key: [UInt8]
     }
 
-    @exclusivity(unchecked) private var live = MemoryStore(losesUnflushed: true)
+    private let live = MemoryStore(losesUnflushed: true)
     @exclusivity(unchecked) private var rotten: [Rotten] = []
     @exclusivity(unchecked) private var random: SplitMix64
     /// A flush comes after so many commits, about.

@@ -8,9 +8,9 @@ public final class Machine {
     /// Boxed: a node cannot be copied, and a dead process has none.
     public final class Process {
         @exclusivity(unchecked) public internal(set) var loop: NodeLoop
-        public private(set) var storage: NodeStorage
+        @exclusivity(unchecked) public private(set) var storage: NodeStorage
         /// The version of the catalog whose invariants were checked last.
-        var checkedCatalog: UInt64?
+        @exclusivity(unchecked) var checkedCatalog: UInt64?
 
         init(_ settings: NodeSettings, _ storage: NodeStorage, now: Instant) throws(StoreError) {
             self.storage = storage
@@ -46,7 +46,7 @@ public final class Machine {
     /// A turn waits for its sync; nothing else happens in the process meanwhile.
     @exclusivity(unchecked) var isSyncing = false
     /// What arrived since the last turn.
-    @exclusivity(unchecked) var inbox: [Event] = []
+    @exclusivity(unchecked) var inbox = Deque<Event>()
     @exclusivity(unchecked) var isTurnPlanned = false
     @exclusivity(unchecked) var busyUntil: Instant = .zero
     /// What each sync takes in addition, while the disk is slow.

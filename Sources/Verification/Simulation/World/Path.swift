@@ -8,9 +8,9 @@ enum FrameContent {
     case hello
     case message(Message)
     /// Stands for `Message.operation`, whose bytes only the real host understands.
-    case operation(DynamoAPI.Operation, call: UInt64)
+    indirect case operation(DynamoAPI.Operation, call: UInt64)
     /// Stands for `Message.operationAnswer`.
-    case answer(NodeCore.Answer, call: UInt64)
+    indirect case answer(NodeCore.Answer, call: UInt64)
     /// A frame that was read off a byte stream.
     case bytes([UInt8])
 
@@ -43,70 +43,53 @@ struct Frame {
 
 /// The way from one node to another: the stream that the former dials, and the link that delays
 /// what arrives on it, as `PeerNetwork` does at the receiving end.
-struct Path {
-    var link: Link
+final class Path {
+    let sender: NodeID
+    let receiver: NodeID
+    @exclusivity(unchecked) var link: Link
     /// What the link does while nothing is broken.
     let base: LinkSettings
     /// The sender holds a connection.
-    var isOpen = false
+    @exclusivity(unchecked) var isOpen = false
     /// Counts connections.
-    var epoch: UInt32 = 0
+    @exclusivity(unchecked) var epoch: UInt32 = 0
     /// Frames of connections before this one are void: their receiver closed them, or died.
-    var floor: UInt32 = 0
+    @exclusivity(unchecked) var floor: UInt32 = 0
     /// Reasons why frames vanish here.
-    var cuts = 0
+    @exclusivity(unchecked) var cuts = 0
     /// Frames vanished; the stream breaks when the last cut ends.
-    var hasDropped = false
+    @exclusivity(unchecked) var hasDropped = false
     /// Nothing arrives before this.
-    var stalledUntil: Instant = .zero
+    @exclusivity(unchecked) var stalledUntil: Instant = .zero
     /// Reasons why nothing arrives at all; it all comes when the last ends.
-    var holds = 0
+    @exclusivity(unchecked) var holds = 0
     /// What was held back comes in pieces, as from a socket whose buffer is full.
-    var isCatchingUp = false
-    /// Frames in order of arrival; those before `head` are gone.
-    var frames: [Frame] = []
-    var head = 0
-    var isPlanned = false
+    @exclusivity(unchecked) var isCatchingUp = false
+    /// The frames in flight, in order of arrival.
+    @exclusivity(unchecked) var frames = Deque<Frame>()
+    @exclusivity(unchecked) var isPlanned = false
     /// Bytes on their way, when frames travel as bytes.
-    var wire: ByteStream?
+    @exclusivity(unchecked) var wire: ByteStream?
 
-    init(_ settings: LinkSettings, seed: UInt64) {
+    init(from: Int, to: Int, _ settings: LinkSettings, seed: UInt64) {
+        self.sender = NodeID(UInt16(from))
+        self.receiver = NodeID(UInt16(to))
         self.link = Link(settings, seed: seed)
         self.base = settings
     }
 
     var isCut: Bool { self.cuts > 0 }
     var isHeld: Bool { self.holds > 0 }
-    var waiting: Int { self.frames.count - self.head }
+    var waiting: Int { self.frames.count }
 
     /// Whether a cut takes a frame that comes now, which the stream will not get over.
-    mutating func swallows() -> Bool {
+    func swallows() -> Bool {
         if self.isCut { self.hasDropped = true }
         return self.isCut
     }
 
-    /// The first frame, moved out and not copied, if it is due and lies before `end`.
-    mutating func takeFrame(dueBy now: Instant, before end: Int) -> Frame? {
-        guard self.head < end, self.frames[self.head].at <= now else { return nil }
-        var frame = Frame.hello(at: now, epoch: 0)
-        swap(&frame, &self.frames[self.head])
-        self.head += 1
-        return frame
-    }
-
     /// Nothing of the connections so far is delivered any more.
-    mutating func voidFrames() { self.floor = self.epoch + 1 }
-
-    /// Drops frames that were delivered once all are.
-    mutating func tidy() {
-        if self.head == self.frames.count {
-            if self.frames.capacity > 64 { self.frames = [] } else { self.frames.clear() }
-            self.head = 0
-        } else if self.head > 64, self.head * 2 > self.frames.count {
-            self.frames.removeFirst(self.head)
-            self.head = 0
-        }
-    }
+    func voidFrames() { self.floor = self.epoch + 1 }
 }
 
 /// Both sockets of one connection: bytes that were written, and the reader at the other end.

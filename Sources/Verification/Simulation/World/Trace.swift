@@ -21,6 +21,7 @@ public struct Trace {
     var sink: ((TraceLine) -> Void)?
     private var sequence: UInt64 = 0
 
+    @inline(__always)
     mutating func note(
         _ now: Instant,
         _ node: Int,
@@ -31,8 +32,7 @@ public struct Trace {
         self.fold(now.nanoseconds)
         self.fold(UInt64(node) << 8 | kind.rawValue | detail << 24)
         guard self.sink != nil else { return }
-        let peer = kind == .dialled || kind == .broken ? Int(detail) : nil
-        self.tell(.init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text()))
+        self.tell(now, node, kind, detail, text())
     }
 
     mutating func note(_ message: NodeCore.Message, _ now: Instant, _ from: Int, _ to: Int) {
@@ -41,6 +41,19 @@ public struct Trace {
         self.tell(.init(at: now, node: from, peer: to, kind: .message, text: message.summary))
     }
 
+    @inline(never)
+    private mutating func tell(
+        _ now: Instant,
+        _ node: Int,
+        _ kind: Kind,
+        _ detail: UInt64,
+        _ text: String
+    ) {
+        let peer = kind == .dialled || kind == .broken ? Int(detail) : nil
+        self.tell(.init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text))
+    }
+
+    @inline(never)
     private mutating func tell(_ line: TraceLine) {
         self.sequence += 1
         var line = line

@@ -73,7 +73,7 @@ extension World {
         let bug = process.loop.node.settings.bug
         machine.process = nil
         machine.life += 1
-        machine.inbox = []
+        machine.inbox = Deque()
         machine.isTurnPlanned = false
         machine.isSuspended = false
         let wasSyncing = machine.isSyncing
@@ -161,7 +161,7 @@ extension World {
         machine.pausedSince = nil
         guard machine.turns else { return }
         if self.turnRandom.chance(1, outOf: 2) {
-            machine.inbox.insert(.tick, at: 0)
+            machine.inbox.prepend(.tick)
         } else {
             machine.inbox.append(.tick)
         }

@@ -14,90 +14,93 @@ extension World {
 
     func send(_ content: consuming FrameContent, _ from: Int, _ to: Int) {
         let place = self.place(from, to)
-        guard self.paths[place].isOpen else { return }
+        let path = self.paths[place]
+        guard path.isOpen else { return }
         self.camera?.messages.sent(content, place, from: from, to: to, at: self.now)
-        if self.paths[place].swallows() { return }
-        if self.filter != nil || self.ambush != nil, let message = content.message {
-            guard self.filter?(message, from, to) ?? true,
-                self.ambush?.passes(message, from: from) ?? true
-            else { return }
-        }
-        if self.paths[place].wire != nil { return self.write(content, place) }
-        self.arrived(content, place, sentAt: self.now, size: 0)
+        if path.swallows() { return }
+        if self.filter != nil || self.ambush != nil, !self.passes(content, from, to) { return }
+        if path.wire != nil { return self.write(content, place) }
+        self.arrived(content, on: path, place, sentAt: self.now, size: 0)
     }
 
-    /// A whole frame is at its receiver, who holds it for as long as the link says.
-    func arrived(_ content: consuming FrameContent, _ place: Int, sentAt: Instant, size: Int) {
-        guard self.paths[place].waiting < Self.framesMax else {
+    @inline(never)
+    private func passes(_ content: FrameContent, _ from: Int, _ to: Int) -> Bool {
+        guard let message = content.message else { return true }
+        return self.filter?(message, from, to) ?? true
+            && self.ambush?.passes(message, from: from) ?? true
+    }
+
+    /// Queues a complete frame at its receiver for the link's delay.
+    @inline(__always)
+    func arrived(
+        _ content: consuming FrameContent,
+        on path: Path,
+        _ place: Int,
+        sentAt: Instant,
+        size: Int
+    ) {
+        guard path.waiting < Self.framesMax else {
             return self.breakStream(place, voidsFrames: true)
         }
-        guard let at = self.paths[place].link.delivery(sentAt: sentAt, size: size) else {
-            self.paths[place].hasDropped = true
+        guard let delivery = path.link.delivery(sentAt: sentAt, size: size) else {
+            path.hasDropped = true
             return
         }
-        let frame = Frame(
-            at: max(at, self.now + Self.loopback),
-            sentAt: sentAt,
-            size: size,
-            epoch: self.paths[place].epoch,
-            content: content
+        let at = max(delivery, self.now + Self.loopback)
+        path.frames.append(
+            Frame(at: at, sentAt: sentAt, size: size, epoch: path.epoch, content: content)
         )
-        self.enqueue(frame, place)
-    }
-
-    private func enqueue(_ frame: consuming Frame, _ place: Int) {
-        let at = frame.at
-        self.paths[place].frames.append(frame)
         self.counts.frames += 1
-        guard !self.paths[place].isPlanned else { return }
-        self.planFrames(place, at: at)
+        if !path.isPlanned { self.planFrames(path, place, at: at) }
     }
 
-    /// The first frames of a path are due: those that are go into one turn, as one read of a
-    /// socket does.
+    /// Delivers the due frames of a path in one turn, as one read of a socket does.
     func framesDue(_ place: Int) {
-        self.paths[place].isPlanned = false
-        let machine = self.machines[self.receiver(of: place)]
-        if self.paths[place].stalledUntil > self.now { return self.planFrames(place) }
-        // Goes on when the path is let go.
-        guard !self.paths[place].isHeld else { return }
-        var end = self.paths[place].frames.count
-        if self.paths[place].isCatchingUp {
-            let piece = 1 + self.networkRandom.number(below: Self.pieceMax)
-            end = min(end, self.paths[place].head + piece)
+        let path = self.paths[place]
+        path.isPlanned = false
+        if path.stalledUntil > self.now { return self.planFrames(path, place) }
+        // `letGo` resumes the delivery.
+        guard !path.isHeld else { return }
+        let machine = self.machines[Int(path.receiver.index)]
+        var budget = path.waiting
+        if path.isCatchingUp { budget = 1 + self.networkRandom.number(below: Self.pieceMax) }
+        while budget > 0, path.waiting > 0, path.frames[0].at <= self.now {
+            budget -= 1
+            self.deliver(path.frames.removeFirst(), on: path, place, machine)
         }
-        while let frame = self.paths[place].takeFrame(dueBy: self.now, before: end) {
-            self.deliver(frame, place, machine)
+        if path.waiting > 0 {
+            self.planFrames(path, place)
+        } else {
+            path.isCatchingUp = false
+            if path.frames.capacity > 64 { path.frames = Deque() }
         }
-        self.paths[place].tidy()
-        if self.paths[place].waiting == 0 { self.paths[place].isCatchingUp = false }
-        self.planFrames(place)
         if !machine.inbox.isEmpty { self.wake(machine) }
     }
 
-    private func planFrames(_ place: Int) {
-        guard !self.paths[place].isPlanned, self.paths[place].waiting > 0 else { return }
-        // What is held back may be long due.
-        var next = max(self.paths[place].frames[self.paths[place].head].at, self.now)
-        if self.paths[place].isCatchingUp { next = max(next, self.now + Self.loopback) }
-        self.planFrames(place, at: next)
+    private func planFrames(_ path: Path, _ place: Int) {
+        guard !path.isPlanned, path.waiting > 0 else { return }
+        // A frame that was held back may be long overdue.
+        let earliest = path.isCatchingUp ? self.now + Self.loopback : self.now
+        self.planFrames(path, place, at: max(path.frames[0].at, earliest))
     }
 
-    private func planFrames(_ place: Int, at: Instant) {
-        self.paths[place].isPlanned = true
-        self.agenda.plan(.frame, place, at: max(at, self.paths[place].stalledUntil))
+    private func planFrames(_ path: Path, _ place: Int, at: Instant) {
+        path.isPlanned = true
+        self.agenda.plan(.frame, place, at: max(at, path.stalledUntil))
     }
 
-    private func deliver(_ frame: consuming Frame, _ place: Int, _ machine: Machine) {
-        guard machine.isAlive, frame.epoch >= self.paths[place].floor else { return }
-        let sender = NodeID(UInt16(self.sender(of: place)))
+    @inline(__always)
+    private func deliver(_ frame: consuming Frame, on path: Path, _ place: Int, _ machine: Machine)
+    {
+        guard machine.isAlive, frame.epoch >= path.floor else { return }
+        let sender = path.sender
         if case .hello = frame.content {
-            guard frame.epoch == self.paths[place].epoch, !machine.isSuspended else { return }
+            guard frame.epoch == path.epoch, !machine.isSuspended else { return }
             self.trace.note(self.now, machine.index, .connected, UInt64(place))
             machine.inbox.append(.heard(sender))
             return
         }
-        if self.paths[place].swallows() { return }
+        if path.swallows() { return }
         self.camera?.messages.arrived(place, sentAt: frame.sentAt, at: self.now)
         switch frame.content {
         case .hello: break
@@ -105,9 +108,8 @@ extension World {
         case .operation(let operation, let call):
             machine.inbox.append(.operation(operation, .peer(sender, call: call)))
         case .answer(let answer, let call):
-            machine.inbox.append(
-                .message(.operationAnswer(call: call, self.shipped(answer)), from: sender)
-            )
+            let message = Message.operationAnswer(call: call, self.shipped(answer))
+            machine.inbox.append(.message(message, from: sender))
         case .bytes(let bytes): self.deliver(bytes, place, machine)
         }
     }
@@ -167,10 +169,11 @@ extension World {
 
     /// The hello passes at once, whatever the link does to frames: it goes in front of them.
     func hello(_ place: Int, _ at: Instant) {
-        let frame = Frame.hello(at: at, epoch: self.paths[place].epoch)
-        guard self.paths[place].waiting > 0 else { return self.enqueue(frame, place) }
-        self.paths[place].frames.insert(frame, at: self.paths[place].head)
-        self.planFrames(place, at: at)
+        let path = self.paths[place]
+        let wasEmpty = path.waiting == 0
+        path.frames.prepend(.hello(at: at, epoch: path.epoch))
+        if wasEmpty { self.counts.frames += 1 }
+        if !wasEmpty || !path.isPlanned { self.planFrames(path, place, at: at) }
     }
 
     func hello(of node: Int) -> [UInt8] {
@@ -240,22 +243,23 @@ extension World {
         self.paths[place].holds -= 1
         guard !self.paths[place].isHeld else { return }
         self.paths[place].isCatchingUp = self.paths[place].waiting > 0
-        self.planFrames(place)
+        self.planFrames(self.paths[place], place)
         if let wire = self.paths[place].wire { self.planChunks(place, wire) }
     }
 
     /// What is on its way gets there as if the link had always been so.
     func setLink(_ place: Int, _ settings: LinkSettings) {
-        guard settings != self.paths[place].link.settings else { return }
-        self.paths[place].link.change(to: settings, now: self.now)
-        for index in self.paths[place].frames.indices.dropFirst(self.paths[place].head) {
-            let frame = self.paths[place].frames[index]
+        let path = self.paths[place]
+        guard settings != path.link.settings else { return }
+        path.link.change(to: settings, now: self.now)
+        for index in 0..<path.waiting {
+            let frame = path.frames[index]
             // A stream's first bytes pass at once.
             if case .hello = frame.content { continue }
-            let at = self.paths[place].link.delivery(sentAt: frame.sentAt, size: frame.size)
-            self.paths[place].frames[index].at = max(at ?? frame.at, self.now + Self.loopback)
+            let at = path.link.delivery(sentAt: frame.sentAt, size: frame.size)
+            path.frames[index].at = max(at ?? frame.at, self.now + Self.loopback)
         }
-        self.paths[place].isPlanned = false
-        self.planFrames(place)
+        path.isPlanned = false
+        self.planFrames(path, place)
     }
 }

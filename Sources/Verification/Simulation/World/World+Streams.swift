@@ -90,6 +90,7 @@ extension World {
                 if !wasKnown { self.announce(place, wire) }
                 self.arrived(
                     .bytes(frame.bytes),
+                    on: self.paths[place],
                     place,
                     sentAt: frame.sentAt,
                     size: frame.bytes.count

@@ -7,9 +7,7 @@ import RaftGroups
 
 /// What can be said of the whole cluster from outside.
 extension World {
-    func machines(in region: Int) -> [Machine] {
-        self.machines.filter { Int($0.region.rank) == region && self.census.isListed($0.index) }
-    }
+    func machines(in region: Int) -> [Machine] { self.census.machines(in: region) }
 
     // MARK: The gateway
 
@@ -17,8 +15,12 @@ extension World {
     /// gateway's checks.
     func nextMachine(of region: Int) -> Machine? {
         let machines = self.machines(in: region)
-        // A refused connection tells at once.
-        guard let best = machines.filter(\.isAlive).map(\.hearing).min() else { return nil }
+        var best: Hearing?
+        // The gateway detects a dead node at once, because it refuses the connection.
+        for machine in machines where machine.isAlive {
+            best = min(best ?? machine.hearing, machine.hearing)
+        }
+        guard let best else { return nil }
         while true {
             self.turnOfRegion[region] = (self.turnOfRegion[region] + 1) % machines.count
             let machine = machines[self.turnOfRegion[region]]
@@ -36,7 +38,7 @@ extension World {
             if let since = machine.pausedSince {
                 if self.now.since(since) > .milliseconds(600) { hearing = .byFew }
             } else if let process = machine.process, !machine.isSyncing {
-                hearing = process.loop.node.hearing(now: self.uptime)
+                hearing = process.loop.ask { $0.hearing(now: self.uptime) }
             }
             machine.hearing = hearing
         }
@@ -63,7 +65,7 @@ extension World {
                     let view = process.loop.node.groupViews.first(where: { $0.id == group })
                 else { return false }
                 return view.isLeader
-                    && process.loop.node.isWhole(slot: view.slot, replicas: replicas)
+                    && process.loop.ask { $0.isWhole(slot: view.slot, replicas: replicas) }
             }
             if !isWhole { return false }
         }

@@ -32,20 +32,19 @@ final class World {
 
     /// One generator for each concern, so that a draw more in one does not shift the others.
     var nodeRandom: SplitMix64
-    var networkRandom: SplitMix64
-    var diskRandom: SplitMix64
-    var turnRandom: SplitMix64
+    @exclusivity(unchecked) var networkRandom: SplitMix64
+    @exclusivity(unchecked) var diskRandom: SplitMix64
+    @exclusivity(unchecked) var turnRandom: SplitMix64
 
     /// Owns the world, and so outlives it: asked at every turn, where a weak reference is dear.
-    unowned(unsafe) var observer: (any WorldObserver)?
+    @exclusivity(unchecked) unowned(unsafe) var observer: (any WorldObserver)?
     /// Answers of forwarded operations on their way through a core, which sees only bytes.
     @exclusivity(unchecked) var relays = RelayTable()
-    @exclusivity(unchecked) private var inboxScratch: [Event] = []
     @exclusivity(unchecked) private var effectScratch: [Effect] = []
     /// What nodes sent and no other would take: nothing, unless something is wrong.
     @exclusivity(unchecked) var refusals: [String] = []
     /// Sees every message before it is sent; one that does not pass is lost.
-    var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
+    @exclusivity(unchecked) var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
     /// Is given the calls of functions, in the place of those that the simulation plays.
     var caller: ((_ call: FunctionCall, _ machine: Int) -> Void)?
     /// Receives the effects that confirm stale reads and deliveries.
@@ -124,7 +123,7 @@ final class World {
         for from in 0..<count {
             for to in 0..<count {
                 let settings = plan.links[self.regionOfNode[from]][self.regionOfNode[to]]
-                var path = Path(settings, seed: self.networkRandom.next())
+                let path = Path(from: from, to: to, settings, seed: self.networkRandom.next())
                 if plan.streams == .bytes, from != to {
                     path.wire = ByteStream(ownHello: self.hello(of: to))
                 }
@@ -229,7 +228,7 @@ final class World {
     // MARK: Turns
 
     /// An event is ready for a machine; a turn takes all that are ready when it begins.
-    func put(_ event: Event, to machine: Machine) {
+    func put(_ event: consuming Event, to machine: Machine) {
         machine.inbox.append(event)
         self.wake(machine)
     }
@@ -253,23 +252,17 @@ final class World {
 
     private func turn(_ machine: Machine) {
         guard let process = machine.process else { return }
-        var events: [Event] = []
-        swap(&events, &self.inboxScratch)
-        swap(&events, &machine.inbox)
         let wall = machine.clock.now(self.now)
         self.counts.turns += 1
-        self.counts.events += UInt64(events.count)
-        for place in events.indices {
-            // Moved out, not copied.
-            var event = Event.tick
-            swap(&event, &events[place])
-            let isTaken = process.loop.offer(event, now: self.uptime, wall: wall)
-            if !isTaken, case .operation(_, .client(let id)) = event {
-                self.answered(machine, id, .failure(.internalServer))
+        self.counts.events += UInt64(machine.inbox.count)
+        if process.loop.isStalled {
+            self.offerDuringStall(machine, process, wall: wall)
+        } else {
+            while !machine.inbox.isEmpty {
+                let event = machine.inbox.removeFirst()
+                _ = process.loop.offer(event, now: self.uptime, wall: wall)
             }
         }
-        events.clear()
-        swap(&events, &self.inboxScratch)
         if self.plan.turnMax > 0 {
             machine.busyUntil = self.now + self.turnRandom.below(self.plan.turnMax)
         }
@@ -331,12 +324,13 @@ final class World {
         process.loop.committed(now: self.uptime, into: &effects)
         self.observer?.committed(machine)
         self.trace.note(self.now, machine.index, .turn, UInt64(effects.count))
-        for place in effects.indices {
-            var effect = Effect.adoptIncarnation(0)
-            swap(&effect, &effects[place])
-            self.perform(consume effect, of: machine)
+        if !effects.isEmpty {
+            // The buffer lends each effect, which the array's own subscript would copy.
+            effects.withUnsafeBufferPointer { effects in
+                for index in effects.indices { self.perform(effects[index], of: machine) }
+            }
+            effects.clear()
         }
-        effects.clear()
         swap(&effects, &self.effectScratch)
         if let failure = process.loop.node.storeFailure {
             return self.storeFailed(machine, failure)
@@ -346,6 +340,20 @@ final class World {
     }
 
     // MARK: A disk that refuses
+
+    /// Offers the inbox to a stalled loop, and fails the client requests that the loop rejects.
+    @inline(never)
+    private func offerDuringStall(_ machine: Machine, _ process: Machine.Process, wall: WallTime) {
+        // A client that receives an error may add to the inbox at once.
+        var events = exchange(&machine.inbox, with: Deque())
+        while !events.isEmpty {
+            let event = events.removeFirst()
+            let isTaken = process.loop.offer(event, now: self.uptime, wall: wall)
+            if !isTaken, case .operation(_, .client(let id)) = event {
+                self.answered(machine, id, .failure(.internalServer))
+            }
+        }
+    }
 
     private func stalled(_ machine: Machine, _ process: Machine.Process) {
         if !machine.isSuspended {
@@ -380,11 +388,20 @@ final class World {
 
     // MARK: Effects
 
-    private func perform(_ effect: consuming Effect, of machine: Machine) {
-        switch consume effect {
-        case .send(let message, let node):
-            self.trace.note(message, self.now, machine.index, Int(node.index))
-            self.send(.message(message), machine.index, Int(node.index))
+    @inline(__always)
+    private func perform(_ effect: Effect, of machine: Machine) {
+        guard case .send(let message, let node) = effect else {
+            return self.performOther(effect, of: machine)
+        }
+        self.trace.note(message, self.now, machine.index, Int(node.index))
+        self.send(.message(message), machine.index, Int(node.index))
+    }
+
+    /// Performs an effect other than a message; these are rarer and need a large stack frame.
+    @inline(never)
+    private func performOther(_ effect: Effect, of machine: Machine) {
+        switch effect {
+        case .send: preconditionFailure("messages are sent directly")
         case .answer(.client(let id), let answer):
             self.answered(machine, id, answer)
         case .answer(.peer(let node, let call), let answer):
