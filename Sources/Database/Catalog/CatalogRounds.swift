@@ -145,6 +145,9 @@ public struct CatalogRounds {
 
     // MARK: States that pass
 
+    /// Whether any table or index waits for the control plane's delay.
+    public var hasTimers: Bool { !self.passingSince.isEmpty }
+
     /// Whether a state that passes has lasted as long as the topology wants it to.
     ///
     /// That of an index lasts twice as long: the service gives it its room while the table is

@@ -19,7 +19,7 @@ public enum Event: Sendable {
     /// The ordered stream from a node was (re)opened; what it had sent on the former one is lost.
     case heard(NodeID)
     case disconnected(NodeID)
-    /// At least every ``NodeTiming/tick``.
+    /// Runs timers; due at ``NodeLoop/nextTick(now:)``.
     case tick
     /// The machine slept, or its clock was set: ``NodeSettings/exactClockZero`` is this now.
     case exactClock(zero: UInt64)

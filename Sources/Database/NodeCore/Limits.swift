@@ -82,6 +82,8 @@ extension NodeTiming {
     static let reconcile: Nanoseconds = .milliseconds(100)
     /// Between two rounds of every leader over its group's members and tombstones.
     static let reconcileMembers: Nanoseconds = .milliseconds(500)
+    /// How long a node must have had no work before it slows its heartbeats and rounds.
+    static let idleDelay: Nanoseconds = .seconds(2)
     /// How long a node must have been up before it leads again what it is preferred for.
     static let returnDelay: Nanoseconds = .seconds(5)
 }

@@ -10,6 +10,10 @@ extension Node {
     /// Dispatches one event to the component that it concerns.
     mutating func dispatch(_ event: Event) {
         switch event {
+        case .tick, .message, .probe: break
+        default: self.rhythm.noteActivity(now: self.turn.now)
+        }
+        switch event {
         case .operation(let operation, let origin): self.begin(operation, origin)
         case .staleRead(let operation, let id, let effect, let filter):
             self.staleReads.requests[id] = .init(effect: effect, filter: filter)
@@ -70,12 +74,12 @@ extension Node {
     }
 
     mutating func receive(_ message: Message, from sender: NodeID) {
+        if !message.isBackground { self.rhythm.noteActivity(now: self.turn.now) }
         switch message {
         case .greeting(let sentAt, let boot):
             self.greeted(by: sender, boot: boot)
             self.outbox.send(.greetingAcknowledged(sentAt: sentAt), to: sender)
-        case .greetingAcknowledged(let sentAt):
-            self.turn.peers.liveness.acknowledged(by: sender, sentAt: sentAt, now: self.turn.now)
+        case .greetingAcknowledged(let sentAt): self.acknowledged(by: sender, sentAt: sentAt)
         case .raft(let group, let from, let to, let raft):
             self.receiveRaft(group, from: from, to: to, raft)
         case .join(let boot): self.nodeAsksToJoin(sender, boot: boot)
@@ -146,6 +150,13 @@ extension Node {
         self.proposeToCatalog(.lineage(command), .internalChange)
     }
 
+    private mutating func acknowledged(by sender: NodeID, sentAt: Instant) {
+        let now = self.turn.now
+        self.turn.peers.liveness.acknowledged(by: sender, sentAt: sentAt, now: now)
+        // With a slow round trip, the lease could lapse between an idle node's heartbeats.
+        if now.since(sentAt) > NodeTiming.heartbeat { self.rhythm.noteActivity(now: now) }
+    }
+
     private mutating func greeted(by sender: NodeID, boot: UInt64) {
         switch self.turn.peers.liveness.greeted(by: sender, boot: boot, now: self.turn.now) {
         case .none: break
@@ -185,10 +196,13 @@ extension Node {
         }
     }
 
-    /// Housekeeping that time brings.
+    /// Runs timers and periodic work; `planTick` must request a tick for each step that has any.
     mutating func tick() {
-        self.rhythm.tick()
-        if self.turn.peers.liveness.greetingIsDue(now: self.turn.now) {
+        self.rhythm.tick(now: self.turn.now)
+        if self.turn.peers.liveness.unheardCount(now: self.turn.now) > 0 {
+            self.rhythm.noteActivity(now: self.turn.now)
+        }
+        if self.rhythm.takeHeartbeat(now: self.turn.now) {
             // Isolated, it asks for answers and claims nothing.
             let isIsolated = self.turn.peers.liveness.isIsolated(now: self.turn.now)
             if isIsolated { self.turn.peers.liveness.greetedWithoutClaim(now: self.turn.now) }
@@ -219,10 +233,10 @@ extension Node {
         self.triggers.tick(self.rhythm, self.catalog, self.groups, &self.turn, &self.outbox)
         self.sweepExpired()
         self.tickHeat()
-        if self.rhythm.reconciles(now: self.turn.now) {
+        if self.rhythm.isDue(every: Rhythm.round) {
             if self.identity == nil { self.askToJoin() }
             self.reconcile()
-            if self.rhythm.reconcilesMembers(now: self.turn.now) {
+            if self.rhythm.isDue(every: Rhythm.longRound) {
                 self.reconcileMembers()
                 self.sweepTombstones()
                 for case let group? in self.groups.slots {
@@ -232,6 +246,17 @@ extension Node {
                 self.tendTransactions()
             }
             self.catalogAdvanced()
+            self.rhythm.needsRounds = self.needsRounds()
+        }
+    }
+}
+
+extension Message {
+    /// Whether idle nodes exchange this message too; it creates no work for later ticks.
+    fileprivate var isBackground: Bool {
+        switch self {
+        case .greeting, .greetingAcknowledged, .clockReading, .probe, .probeAnswer: true
+        default: false
         }
     }
 }

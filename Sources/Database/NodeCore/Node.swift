@@ -42,7 +42,7 @@ public struct Node {
     var strong = StrongDesk()
     var dissolves = DissolveDesk()
     var heat = HeatDesk()
-    var rhythm = Rhythm()
+    var rhythm: Rhythm
     var relief = Relief()
     var keys = KeyWatch()
     /// What was said in groups that this copy of the catalog does not name yet.
@@ -79,6 +79,7 @@ public struct Node {
         self.outgoingSnapshots = SlotTable(
             firstGeneration: UInt32(truncatingIfNeeded: numbers.next())
         )
+        self.rhythm = Rhythm(lead: numbers.below(NodeTiming.tick), now: now)
         self.triggers = TriggerDesk(
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies

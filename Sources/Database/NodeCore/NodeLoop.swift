@@ -87,6 +87,14 @@ public struct NodeLoop: ~Copyable {
         self.effects.clear()
     }
 
+    /// Returns when the host must offer the next ``Event/tick``, which may be in the past.
+    ///
+    /// Hosts call this after they have performed a turn's effects. Between two ticks the deadline
+    /// only moves earlier. A host may instead offer a tick every ``NodeTiming/tick``.
+    public mutating func nextTick(now: Instant) -> Instant {
+        self.node.planTick(now: now, hasEffects: !self.effects.isEmpty)
+    }
+
     /// How far the replicas here are with an archive; nil when it is of no table known here.
     public func report(onArchive id: UInt64) -> ArchiveReport? {
         ArchiveDesk.report(on: id, self.node.catalog, self.node.groups)

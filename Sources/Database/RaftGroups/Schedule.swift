@@ -26,6 +26,9 @@ public struct Schedule {
     /// Whether a replica still waits to be flushed in this turn.
     public var hasNext: Bool { self.flushedCount < self.dirty.count }
 
+    /// Whether a replica waits to be flushed, or has work left from an earlier turn.
+    public var hasWork: Bool { self.hasNext || !self.unfinished.isEmpty }
+
     /// The next replica to flush; nil ends the turn.
     public mutating func next() -> GroupReplica? {
         guard self.flushedCount < self.dirty.count else {

@@ -71,6 +71,8 @@ public final class NodeHost {
     /// Something was written since memory was last looked at.
     @exclusivity(unchecked) private var hasCommitted = false
     private var owesTrim = true
+    /// Fires at the core's next deadline; a stalled turn leaves it unarmed until the commit.
+    @exclusivity(unchecked) private var tickAlarm: LoopAlarm?
     /// The batch of a turn could not be written: nothing leaves until it can.
     @exclusivity(unchecked) private var stalledSince: UInt64?
 
@@ -220,10 +222,8 @@ public final class NodeHost {
             self.front.refusesPages = self.topology.security.inside == .closed
             try self.network.start()
             try self.front.listen(port: self.port(self.member.clientPort))
-            self.loop.timer(
-                afterNanoseconds: NodeTiming.tick,
-                everyNanoseconds: NodeTiming.tick
-            ) { [unowned self] in self.tick() }
+            self.tickAlarm = try self.loop.alarm { [unowned self] in self.tick() }
+            self.tickAlarm?.arm(at: self.loop.now + NodeTiming.tick)
             // Each node has its own phase, so that the nodes of a machine do not flush together.
             let phase = UInt64(self.member.id.index) * 618 % 1_000
             self.loop.timer(
@@ -383,14 +383,14 @@ public final class NodeHost {
     }
 
     private func tick() {
-        let former = self.turns.node.exactClockZero ?? 0
+        let former = self.turns.ask { $0.exactClockZero } ?? 0
         if let zero = SkewedClock.exactZero(origin: self.loop.origin, movedFrom: former) {
             self.submit(.exactClock(zero: zero))
         }
         self.submit(.tick)
         self.tellClock()
         // From then on no earlier binary can go on with these data, nor beside this node.
-        if let format = self.turns.node.features.format { self.network.write(format) }
+        if let format = self.turns.ask({ $0.features.format }) { self.network.write(format) }
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {
@@ -476,6 +476,7 @@ public final class NodeHost {
         for effect in effects { self.perform(effect, sentAt) }
         effects.removeAll(keepingCapacity: true)
         swap(&effects, &self.effects)
+        self.tickAlarm?.arm(at: self.turns.nextTick(now: sentAt).nanoseconds)
         if let failure = self.turns.node.storeFailure {
             log("the store cannot be read, so this node stops")
             self.failure = NodeHostError(failure)

@@ -22,7 +22,7 @@ import Testing
             var arrival: UInt64 = 0
             for time in 0..<4_000 as Range<UInt64> {
                 let now = self.instant(time)
-                if leader.greetingIsDue(now: now), !random.chance(1, outOf: 3) {
+                if time % 60 == 0, !random.chance(1, outOf: 3) {
                     arrival = max(arrival, time + random.below(300))
                     greetings.append((arrival, time))
                 }

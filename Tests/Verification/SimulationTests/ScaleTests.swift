@@ -15,9 +15,9 @@ import Testing
         #expect(study.streams.open == all * (all - 1))
         #expect(study.recordBytes == 92 + 34 * regions)
 
-        // In three seconds each node greets each of its region 50 times, and is answered.
+        // In three seconds a node sends 18 heartbeats to each peer, which acknowledges them.
         let idle = try #require(sent[.idle])
-        #expect(idle[.greetings].messages == 100 * all * (nodes - 1))
+        #expect(idle[.greetings].messages == 36 * all * (nodes - 1))
         #expect(idle[.greetings].bytes == 25 * idle[.greetings].messages)
         for purpose in MessageCount.Purpose.allCases where purpose != .greetings {
             #expect(idle[purpose].messages == 0, "\(purpose)")

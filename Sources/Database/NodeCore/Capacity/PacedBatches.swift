@@ -15,6 +15,7 @@ struct PacedBatches {
     private var queues: [Queue] = []
     private var bytes = 0
 
+    var isEmpty: Bool { self.queues.isEmpty }
     var partitions: [PartitionID] { self.queues.map(\.partition) }
 
     func holds(_ partition: PartitionID) -> Bool {

@@ -14,6 +14,8 @@ struct HeldBatches {
     private var entries: [Entry] = []
     private var bytes = 0
 
+    var isEmpty: Bool { self.entries.isEmpty }
+
     /// Keeps a batch to be tried again.
     ///
     /// - Returns: false when it does not fit.

@@ -73,6 +73,12 @@ struct Requests {
         !self.unindexed.isEmpty || !self.tableWaits.isEmpty || !self.deliveries.isEmpty
     }
 
+    /// Whether any request or batch is retried, or checked for its timeout, in each tick.
+    var needsEveryTick: Bool {
+        !self.parked.isEmpty || self.coordinators.count > 0 || self.hasHeldResponses
+            || !self.tokensNoted.isEmpty || !self.heldBatches.isEmpty || !self.pacedBatches.isEmpty
+    }
+
     /// Notes what a node is about to be asked; returns the number that its answer names.
     mutating func call(
         _ node: NodeID,

@@ -55,7 +55,6 @@ public struct Liveness {
     }
 
     public private(set) var peers: [Peer]
-    private var greetAt: Instant
     /// When this node last greeted without a claim; what acknowledges that promises nothing.
     private var unclaimedAt: Instant = .zero
     /// A restarted node has forgotten its promises, so it keeps quiet for one lease.
@@ -67,7 +66,6 @@ public struct Liveness {
     public init(peers: [NodeID], now: Instant, bug: Bug? = nil) {
         self.bug = bug
         self.peers = peers.map { Peer(node: $0, heardAt: now, acknowledgedAt: now) }
-        self.greetAt = now
         self.quietUntil = now + NodeTiming.lease
     }
 
@@ -87,13 +85,6 @@ public struct Liveness {
 
     /// No process lives that this node's former one has promised anything.
     public mutating func forgoQuiet() { self.mayHavePromised = false }
-
-    /// True once per heartbeat interval.
-    public mutating func greetingIsDue(now: Instant) -> Bool {
-        guard self.greetAt <= now else { return false }
-        self.greetAt = now + NodeTiming.heartbeat
-        return true
-    }
 
     /// This node is isolated and greets without a claim: it asks for answers, for no promise.
     public mutating func greetedWithoutClaim(now: Instant) { self.unclaimedAt = now }
@@ -204,6 +195,16 @@ public struct Liveness {
             }
         }
         return lost
+    }
+
+    /// The last instant before ``newlyLost(now:)`` can report a node; nil if all are lost already.
+    public var nextLoss: Instant? {
+        var first = Instant.distantFuture
+        for peer in self.peers where !peer.isLost || peer.isFollowed {
+            first = min(first, peer.heardAt + NodeTiming.silence)
+            if !peer.isConnected { first = min(first, peer.promisedUntil) }
+        }
+        return first == .distantFuture ? nil : max(first, self.quietUntil)
     }
 
     public func isLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }

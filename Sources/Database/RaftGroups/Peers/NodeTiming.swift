@@ -2,7 +2,7 @@ public import Primitives
 
 /// The times that make failover: how often nodes greet each other and how long they trust.
 public enum NodeTiming {
-    /// Between two greetings to each node of the region.
+    /// The interval between an active node's heartbeats to each node of its region.
     public static let heartbeat: Nanoseconds = .milliseconds(60)
     /// How long a follower that heard its leader's node promises to elect nobody else.
     public static let lease: Nanoseconds = .milliseconds(450)
@@ -10,6 +10,6 @@ public enum NodeTiming {
     public static let leaseMargin: Nanoseconds = .milliseconds(45)
     /// Silence after which a node counts as lost, when its connection did not break.
     public static let silence: Nanoseconds = .milliseconds(700)
-    /// How often the host must call `tick`.
+    /// The interval between the ticks of a node that has pending work.
     public static let tick: Nanoseconds = .milliseconds(20)
 }

@@ -100,6 +100,8 @@ public final class ScaleStudy {
     /// Takes all steps, and tells of each when it is over.
     public func run(_ tell: (Cost) -> Void) throws(Failure) {
         for step in Step.allCases where self.has(step) {
+            // Nodes slow their heartbeats two seconds after their last work.
+            if step == .idle { self.cluster.run(for: .seconds(3)) }
             self.sent = MessageCount()
             let start = self.cluster.now
             try self.take(step)

@@ -48,6 +48,10 @@ public final class Machine {
     /// What arrived since the last turn.
     @exclusivity(unchecked) var inbox = Deque<Event>()
     @exclusivity(unchecked) var isTurnPlanned = false
+    /// When the next tick is planned; agenda entries for other times are obsolete.
+    @exclusivity(unchecked) var tickAt: Instant = .distantFuture
+    /// The planned ticks that the machine's processes have received.
+    @exclusivity(unchecked) public internal(set) var tickCount: UInt64 = 0
     @exclusivity(unchecked) var busyUntil: Instant = .zero
     /// What each sync takes in addition, while the disk is slow.
     @exclusivity(unchecked) var slowness: Nanoseconds = 0

@@ -42,8 +42,8 @@ extension World {
             return
         }
         self.trace.note(self.now, machine.index, .started, UInt64(machine.incarnation))
-        let firstTick = self.now + self.turnRandom.below(NodeTiming.tick)
-        self.agenda.plan(.tick, machine.index, machine.life, at: firstTick)
+        machine.tickAt = self.now + self.turnRandom.below(NodeTiming.tick)
+        self.agenda.plan(.tick, machine.index, machine.life, at: machine.tickAt)
         self.dialAll(from: machine)
         self.observer?.started(machine)
     }

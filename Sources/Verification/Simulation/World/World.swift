@@ -216,13 +216,22 @@ final class World {
     }
 
     private func ticked(_ machine: Machine, life: UInt32) {
-        guard machine.life == life, machine.isAlive else { return }
-        self.agenda.plan(.tick, machine.index, life, at: self.now + NodeTiming.tick)
-        // A paused process misses its ticks; a busy one takes only one late.
-        guard !machine.isPaused, !machine.isSyncing || !machine.inbox.contains(where: \.isTick)
-        else { return }
+        guard machine.life == life, machine.isAlive, machine.tickAt <= self.now else { return }
+        machine.tickAt = .distantFuture
+        // A paused process gets its tick when it resumes.
+        guard !machine.isPaused else { return }
+        machine.tickCount += 1
         self.trace.note(self.now, machine.index, .tick, 0)
         self.put(.tick, to: machine)
+    }
+
+    /// Plans a tick for the node's deadline, unless an earlier one is planned or in the inbox.
+    private func planTick(_ machine: Machine) {
+        guard let deadline = machine.process?.loop.nextTick(now: self.uptime) else { return }
+        let at = self.now + deadline.since(self.uptime)
+        guard at < machine.tickAt, !machine.inbox.contains(where: \.isTick) else { return }
+        machine.tickAt = at
+        self.agenda.plan(.tick, machine.index, machine.life, at: at)
     }
 
     // MARK: Turns
@@ -336,6 +345,7 @@ final class World {
             return self.storeFailed(machine, failure)
         }
         if self.plan.streams == .bytes { self.flushStreams(of: machine) }
+        self.planTick(machine)
         self.observer?.turned(machine)
     }
 

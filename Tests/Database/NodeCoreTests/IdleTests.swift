@@ -1,0 +1,78 @@
+import DynamoAPI
+import NodeCore
+import Primitives
+import RaftGroups
+import Simulation
+import Testing
+
+@Suite("Idle nodes") struct IdleTests {
+    private func idleCluster(_ seed: UInt64, regions: Int = 1) -> Cluster {
+        var plan = Cluster.Plan(seed: seed)
+        plan.partitionsPerTable = 1
+        plan.regions = regions
+        let cluster = Cluster.withTable("music", plan)
+        cluster.spread("music", to: 1..<regions)
+        cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
+        cluster.run(for: .seconds(5))
+        return cluster
+    }
+
+    /// The ticks that machine 0 takes in the next second.
+    private func ticks(_ cluster: Cluster) -> UInt64 {
+        let before = cluster.machines[0].tickCount
+        cluster.run(for: .seconds(1))
+        return cluster.machines[0].tickCount - before
+    }
+
+    @Test("an idle node takes 6 ticks a second, and one with pending work takes 50") func rates() {
+        let cluster = self.idleCluster(1, regions: 2)
+        for _ in 0..<3 { #expect(self.ticks(cluster) == 6) }
+        cluster.put(.relieve(NodeID(0), until: cluster.now + .seconds(2)), to: 0)
+        #expect((49...51).contains(self.ticks(cluster)))
+        #expect(cluster.violations == [])
+    }
+
+    @Test(
+        "an idle leader never loses its lease, even over slow links",
+        arguments: [1, 140] as [UInt64]
+    )
+    func leases(milliseconds: UInt64) throws {
+        let cluster = self.idleCluster(2)
+        let leader = try #require(cluster.leader(of: "music", partition: 0))
+        for other in 0..<3 where other != leader {
+            cluster.delay(leader, other, .milliseconds(milliseconds))
+            cluster.delay(other, leader, .milliseconds(milliseconds))
+        }
+        let get = Requests.get("music", Requests.key("a"))
+        // The reads are far enough apart for the leader to become idle before each.
+        for _ in 0..<4 {
+            cluster.run(for: .milliseconds(2_540))
+            #expect(cluster.ask(get, of: leader, patience: .milliseconds(1)).item?.value == 1)
+        }
+    }
+
+    @Test("idle followers replace a crashed or silent leader in time", arguments: [true, false])
+    func failover(crashes: Bool) throws {
+        for seed in 1...2 as ClosedRange<UInt64> {
+            let cluster = self.idleCluster(seed)
+            var sentAt = cluster.now
+            let leader = try #require(cluster.leader(of: "music", partition: 0))
+            cluster.filter = { [unowned cluster] message, from, _ in
+                if case .greeting = message, from == leader { sentAt = cluster.now }
+                return true
+            }
+            // The worst case: the leader fails just after a heartbeat has renewed its lease.
+            let start = sentAt
+            _ = cluster.run(within: .seconds(1)) { sentAt > start }
+            cluster.run(for: .milliseconds(1))
+            if crashes { cluster.crash(leader) } else { cluster.pause(leader) }
+            // The others must lead both groups: the partition and the catalog.
+            let others = cluster.machines.filter { $0.index != leader }
+            let took = cluster.run(within: .seconds(2)) {
+                others.reduce(0) { $0 + ($1.process?.loop.node.transferableCount ?? 0) } == 2
+            }
+            let timeout = crashes ? NodeTiming.lease : NodeTiming.silence
+            #expect(took ?? .max < timeout + .milliseconds(50), "SEED=\(seed)")
+        }
+    }
+}
