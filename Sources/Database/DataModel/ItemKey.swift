@@ -42,19 +42,22 @@ public struct ItemKey: Hashable, Comparable, Sendable {
 
     /// The key of a whole item, which has other attributes too.
     public init(_ schema: KeySchema, from item: Item) throws(KeyError) {
-        let partition = try Self.value(schema.partitionKey, in: item)
-        var bytes = try Self.partitionPrefix(schema, partition)
-        if let sortKey = schema.sortKey {
-            let sort = try Self.value(sortKey, in: item)
-            bytes.append(contentsOf: try Self.keyBytes(sort, sortKey, isSortKey: true))
+        let value = try Self.value(schema.partitionKey, in: item)
+        let partition = try Self.keyBytes(value, schema.partitionKey, isSortKey: false)
+        guard let sortKey = schema.sortKey else {
+            self.bytes = Self.prefix(of: partition, spare: 0)
+            return
         }
+        let sort = try Self.keyBytes(Self.value(sortKey, in: item), sortKey, isSortKey: true)
+        var bytes = Self.prefix(of: partition, spare: sort.count)
+        sort.withUnsafeBytes { bytes.append(contentsOf: $0) }
         self.bytes = bytes
     }
 
     /// The key of which exactly the key attributes are given.
     public init(_ schema: KeySchema, keyAttributes item: Item) throws(KeyError) {
         try self.init(schema, from: item)
-        if item.count > schema.attributes.count {
+        if item.count > (schema.sortKey == nil ? 1 : 2) {
             for entry in item.entries where !schema.isKey(entry.name) {
                 throw .extraAttribute(entry.name)
             }
@@ -126,13 +129,17 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         _ partition: PackedValue
     ) throws(KeyError) -> [UInt8] {
         let key = try self.keyBytes(partition, schema.partitionKey, isSortKey: false)
-        let token = self.token(of: key)
-        // With room for a sort key.
-        var writer = ByteWriter(reserving: Self.bytesMin + key.count + 32)
-        writer.u64(token.byteSwapped)
-        writer.u16(UInt16(key.count).byteSwapped)
-        writer.bytes.append(contentsOf: key)
-        return writer.bytes
+        return self.prefix(of: key, spare: 32)
+    }
+
+    /// Returns the token, length and bytes of a partition key, with spare capacity for a sort key.
+    private static func prefix(of key: ArraySlice<UInt8>, spare: Int) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(Self.bytesMin + key.count + spare)
+        let header = (self.token(of: key).bigEndian, UInt16(key.count).bigEndian)
+        withUnsafeBytes(of: header) { bytes.append(contentsOf: $0) }
+        key.withUnsafeBytes { bytes.append(contentsOf: $0) }
+        return bytes
     }
 
     public static func partitionPrefix(

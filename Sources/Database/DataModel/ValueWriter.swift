@@ -20,6 +20,8 @@ public enum ValueError: Error, Hashable, Sendable {
 /// Calls in a wrong order, such as a value in a map without a name, are broken invariants and trap.
 public struct ValueWriter: Sendable {
     private enum Content: Equatable {
+        /// No container is open.
+        case outside
         case item
         case list
         case map
@@ -30,17 +32,18 @@ public struct ValueWriter: Sendable {
         let content: Content
         /// Where the first member begins; the length and count lie before it.
         let contentStart: Int
-        /// The first of this container's members in `starts`.
-        let firstStart: Int
+        /// Where the latest entry or set member begins.
+        var lastStart = 0
         var count = 0
         var isSorted = true
         var hasName = false
     }
 
     private var bytes: [UInt8] = []
-    private var frames: [Frame] = []
-    /// Where each entry or member of the open maps and sets begins.
-    private var starts: [Int] = []
+    /// The innermost open container; it is stored inline, so a flat item allocates only its bytes.
+    private var top = Frame(content: .outside, contentStart: 0)
+    /// The open containers around `top`, the outermost first.
+    private var outer: [Frame] = []
 
     public init(reserving capacity: Int = 0) {
         if capacity > 0 { self.bytes.reserveCapacity(capacity) }
@@ -91,7 +94,7 @@ public struct ValueWriter: Sendable {
     // MARK: Containers
 
     public mutating func beginItem() {
-        precondition(self.frames.isEmpty && self.bytes.isEmpty)
+        precondition(self.top.content == .outside && self.bytes.isEmpty)
         self.open(.item)
     }
 
@@ -112,11 +115,9 @@ public struct ValueWriter: Sendable {
 
     /// Begins the next entry of a map or item; its value must follow.
     public mutating func name(_ name: UnsafeRawBufferPointer) {
-        let top = self.frames.count - 1
-        let frame = self.frames[top]
-        precondition(frame.content == .map || frame.content == .item)
-        precondition(!frame.hasName)
-        self.frames[top].hasName = true
+        precondition(self.top.content == .map || self.top.content == .item)
+        precondition(!self.top.hasName)
+        self.top.hasName = true
         self.beginMember(name)
     }
 
@@ -124,7 +125,7 @@ public struct ValueWriter: Sendable {
 
     /// Appends a member to a string set or binary set.
     public mutating func member(_ member: UnsafeRawBufferPointer) {
-        let content = self.frames[self.frames.count - 1].content
+        let content = self.top.content
         precondition(content == .set(.stringSet) || content == .set(.binarySet))
         self.beginMember(member)
     }
@@ -133,22 +134,22 @@ public struct ValueWriter: Sendable {
 
     /// Appends a member to a number set.
     public mutating func member(_ member: DecimalNumber) {
-        precondition(self.frames[self.frames.count - 1].content == .set(.numberSet))
+        precondition(self.top.content == .set(.numberSet))
         member.packed.withUnsafeBytes { self.beginMember($0) }
     }
 
     public mutating func endList() {
-        precondition(self.frames[self.frames.count - 1].content == .list)
+        precondition(self.top.content == .list)
         if let error = self.close() { preconditionFailure("a list cannot be wrong: \(error)") }
     }
 
     public mutating func endMap() throws(ValueError) {
-        precondition(self.frames[self.frames.count - 1].content == .map)
+        precondition(self.top.content == .map)
         if let error = self.close() { throw error }
     }
 
     public mutating func endSet() throws(ValueError) {
-        guard case .set = self.frames[self.frames.count - 1].content else {
+        guard case .set = self.top.content else {
             preconditionFailure("no open set")
         }
         if let error = self.close() { throw error }
@@ -156,7 +157,7 @@ public struct ValueWriter: Sendable {
 
     /// Closes the item and takes it; the writer is empty again.
     public mutating func endItem() throws(ValueError) -> Item {
-        precondition(self.frames.count == 1 && self.frames[0].content == .item)
+        precondition(self.top.content == .item)
         if let error = self.close() { throw error }
         defer { self.reset() }
         return Item(trusted: self.bytes)
@@ -164,7 +165,7 @@ public struct ValueWriter: Sendable {
 
     /// Takes the one value written; the writer is empty again.
     public mutating func finishValue() -> PackedValue {
-        precondition(self.frames.isEmpty && !self.bytes.isEmpty)
+        precondition(self.top.content == .outside && !self.bytes.isEmpty)
         defer { self.reset() }
         return PackedValue(self.bytes, 0..<self.bytes.count)
     }
@@ -172,8 +173,8 @@ public struct ValueWriter: Sendable {
     /// Forgets all that was written, for instance after an error.
     public mutating func reset() {
         self.bytes = []
-        self.frames.removeAll(keepingCapacity: true)
-        self.starts.removeAll(keepingCapacity: true)
+        self.top = Frame(content: .outside, contentStart: 0)
+        if !self.outer.isEmpty { self.outer.removeAll(keepingCapacity: true) }
     }
 
     // MARK: Trees
@@ -222,32 +223,32 @@ public struct ValueWriter: Sendable {
     // MARK: Layout
 
     private mutating func willAppendValue() {
-        let top = self.frames.count - 1
-        guard top >= 0 else { return precondition(self.bytes.isEmpty) }
-        switch self.frames[top].content {
-        case .list: self.frames[top].count += 1
+        switch self.top.content {
+        case .outside: precondition(self.bytes.isEmpty)
+        case .list: self.top.count += 1
         case .map, .item:
-            precondition(self.frames[top].hasName)
-            self.frames[top].hasName = false
+            precondition(self.top.hasName)
+            self.top.hasName = false
         case .set: preconditionFailure("a set's members are not values")
         }
     }
 
     private func checkDepth() throws(ValueError) {
-        let open = self.frames.count - (self.frames.first?.content == .item ? 1 : 0)
+        let outermost = self.outer.first?.content ?? self.top.content
+        let open = self.outer.count + (outermost == .item || outermost == .outside ? 0 : 1)
         guard open < ItemLimits.nestingMax else { throw .nestedTooDeep }
     }
 
     private mutating func open(_ content: Content) {
         switch content {
+        case .outside: preconditionFailure("not a container")
         case .item: self.bytes.append(0)
         case .list: self.openValue(PackedTag.list)
         case .map: self.openValue(PackedTag.map)
         case .set(let type): self.openValue(PackedTag.of(type))
         }
-        self.frames.append(
-            Frame(content: content, contentStart: self.bytes.count, firstStart: self.starts.count)
-        )
+        if self.top.content != .outside { self.outer.append(self.top) }
+        self.top = Frame(content: content, contentStart: self.bytes.count)
     }
 
     private mutating func openValue(_ tag: UInt8) {
@@ -264,27 +265,26 @@ public struct ValueWriter: Sendable {
 
     /// Appends a name or set member and notes whether it follows the one before it.
     private mutating func beginMember(_ key: UnsafeRawBufferPointer) {
-        let top = self.frames.count - 1
-        if self.frames[top].isSorted, self.frames[top].count > 0 {
-            let previous = self.starts[self.starts.count - 1]
+        if self.top.isSorted, self.top.count > 0 {
+            let previous = self.top.lastStart
             let order = self.bytes.withUnsafeBytes { buffer in
                 var cursor = PackedCursor(buffer, at: previous)
                 return ByteOrder.compare(cursor.slice(cursor.block()), key)
             }
-            self.frames[top].isSorted = order == .less
+            self.top.isSorted = order == .less
         }
-        self.frames[top].count += 1
-        self.starts.append(self.bytes.count)
+        self.top.count += 1
+        self.top.lastStart = self.bytes.count
         self.block(key)
     }
 
     /// Sorts the top container's members if need be, fills in its length and count, and removes it.
     private mutating func close() -> ValueError? {
-        guard let frame = self.frames.popLast() else { preconditionFailure("nothing is open") }
-        precondition(!frame.hasName)
+        let frame = self.top
+        precondition(frame.content != .outside && !frame.hasName)
+        self.top = self.outer.popLast() ?? Frame(content: .outside, contentStart: 0)
         if case .set(let type) = frame.content, frame.count == 0 { return .emptySet(type) }
         if !frame.isSorted, let error = self.sortMembers(frame) { return error }
-        self.starts.removeLast(self.starts.count - frame.firstStart)
         self.fillHeader(frame)
         return nil
     }
@@ -335,7 +335,7 @@ public struct ValueWriter: Sendable {
 
     private mutating func sortMembers(_ frame: Frame) -> ValueError? {
         let (sorted, duplicate) = self.bytes.withUnsafeBytes { buffer -> ([UInt8], Range<Int>?) in
-            var members = self.members(of: frame, buffer)
+            var members = Self.members(of: frame, buffer)
             members.sort { lhs, rhs in
                 ByteOrder.compare(
                     UnsafeRawBufferPointer(rebasing: buffer[lhs.key]),
@@ -366,14 +366,15 @@ public struct ValueWriter: Sendable {
         return nil
     }
 
-    private func members(of frame: Frame, _ buffer: UnsafeRawBufferPointer) -> [Member] {
+    private static func members(of frame: Frame, _ buffer: UnsafeRawBufferPointer) -> [Member] {
         var members: [Member] = []
         members.reserveCapacity(frame.count)
-        for index in frame.firstStart..<self.starts.count {
-            let start = self.starts[index]
-            let end = index + 1 < self.starts.count ? self.starts[index + 1] : buffer.count
-            var cursor = PackedCursor(buffer, at: start)
-            members.append(Member(range: start..<end, key: cursor.block()))
+        let hasValues = frame.content == .map || frame.content == .item
+        var cursor = PackedCursor(buffer, at: frame.contentStart)
+        for _ in 0..<frame.count {
+            let (start, key) = (cursor.offset, cursor.block())
+            if hasValues { _ = cursor.value() }
+            members.append(Member(range: start..<cursor.offset, key: key))
         }
         return members
     }
