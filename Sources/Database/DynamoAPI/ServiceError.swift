@@ -40,21 +40,49 @@ public struct ServiceError: Error, Equatable, Sendable {
         case triggerExists
     }
 
-    public var kind: Kind
-    public var message: String
-    /// The stored item, when a condition failed and the request asked for it.
-    public var item: Item?
-    /// What a condition saw, when the request asked for it.
-    public var note: VersionNote?
-    /// Of a cancelled transaction, one for each action.
-    public var reasons: [CancellationReason] = []
-    /// `ThrottlingReasons`.
-    var throttles: [Throttle] = []
+    private struct Fields: Equatable {
+        var kind: Kind
+        var message: String
+        var item: Item?
+        var note: VersionNote?
+        var reasons: [CancellationReason] = []
+        var throttles: [Throttle] = []
+    }
+
+    /// The fields are boxed because every `try` on the request path moves the error.
+    private var fields: Boxed<Fields>
 
     public init(_ kind: Kind, _ message: String, item: Item? = nil) {
-        self.kind = kind
-        self.message = message
-        self.item = item
+        self.fields = Boxed(Fields(kind: kind, message: message, item: item))
+    }
+
+    public var kind: Kind {
+        get { self.fields.value.kind }
+        set { self.fields.value.kind = newValue }
+    }
+    public var message: String {
+        get { self.fields.value.message }
+        set { self.fields.value.message = newValue }
+    }
+    /// The stored item, when a condition failed and the request asked for it.
+    public var item: Item? {
+        get { self.fields.value.item }
+        set { self.fields.value.item = newValue }
+    }
+    /// The version that a condition saw, when the request asked for it.
+    public var note: VersionNote? {
+        get { self.fields.value.note }
+        set { self.fields.value.note = newValue }
+    }
+    /// One reason for each action of a canceled transaction.
+    public var reasons: [CancellationReason] {
+        get { self.fields.value.reasons }
+        set { self.fields.value.reasons = newValue }
+    }
+    /// `ThrottlingReasons`.
+    var throttles: [Throttle] {
+        get { self.fields.value.throttles }
+        set { self.fields.value.throttles = newValue }
     }
 }
 

@@ -7,29 +7,50 @@ import DataModel
 /// other by index, so that parsing costs a handful of allocations and evaluation none for the tree.
 ///
 /// Precedence, tightest first: comparisons with `BETWEEN` and `IN`, `NOT`, `AND`, `OR`.
-public struct ConditionExpression: Sendable {
-    var nodes: [ConditionNode]
+///
+/// It is an immutable class, so that requests without a condition carry only a nil pointer.
+public final class ConditionExpression: Sendable {
+    let nodes: [ConditionNode]
     /// Operands on the right of `IN`, one list after the other.
-    var lists: [Operand]
-    var paths: PathTable
+    let lists: [Operand]
+    let paths: PathTable
     /// The request's expression attribute values.
-    var values: [PackedValue]
-    /// The node that the whole text is.
-    var root: Int
-}
+    let values: [PackedValue]
+    /// The index of the tree's root node.
+    let root: Int
 
-extension ConditionExpression {
+    init(
+        nodes: [ConditionNode],
+        lists: [Operand],
+        paths: PathTable,
+        values: [PackedValue],
+        root: Int
+    ) {
+        self.nodes = nodes
+        self.lists = lists
+        self.paths = paths
+        self.values = values
+        self.root = root
+    }
+
     /// Parses a `ConditionExpression`, or a `FilterExpression` when `kind` says so.
     ///
     /// - Throws: the message with which DynamoDB refuses the text.
-    public init(
+    public convenience init(
         parsing text: [UInt8],
         kind: ExpressionKind = .condition,
         _ substitutions: inout Substitutions
     ) throws(ExpressionError) {
         var parser = try ConditionParser(text, kind, &substitutions)
         defer { swap(&substitutions, &parser.core.substitutions) }
-        self = try parser.parse()
+        let root = try parser.parse()
+        self.init(
+            nodes: parser.nodes,
+            lists: parser.lists,
+            paths: parser.core.paths,
+            values: parser.core.substitutions.values,
+            root: root
+        )
     }
 }
 

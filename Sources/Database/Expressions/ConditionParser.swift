@@ -7,8 +7,8 @@ import Primitives
 /// parsed by the same functions, and what came out (``Parsed``) is checked where it is used.
 struct ConditionParser: ~Copyable {
     var core: Parser
-    private var nodes: [ConditionNode] = []
-    private var lists: [Operand] = []
+    private(set) var nodes: [ConditionNode] = []
+    private(set) var lists: [Operand] = []
 
     /// What a stretch of text turned out to be.
     private enum Parsed {
@@ -30,16 +30,11 @@ struct ConditionParser: ~Copyable {
         self.nodes.reserveCapacity(4)
     }
 
-    mutating func parse() throws(ExpressionError) -> ConditionExpression {
+    /// Parses the whole text and returns the index of the root node.
+    mutating func parse() throws(ExpressionError) -> Int {
         let root = try self.condition(self.disjunction())
         try self.core.finish()
-        return ConditionExpression(
-            nodes: self.nodes,
-            lists: self.lists,
-            paths: self.core.paths,
-            values: self.core.substitutions.values,
-            root: Int(root)
-        )
+        return Int(root)
     }
 
     private mutating func add(_ node: ConditionNode) -> UInt16 {

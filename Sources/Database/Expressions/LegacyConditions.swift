@@ -117,7 +117,7 @@ extension ConditionExpression {
     ///
     /// The service differs between the two in one point: `NOT_CONTAINS` does not hold for an
     /// attribute that is missing.
-    public init?(_ legacy: LegacyConditions) {
+    public convenience init?(_ legacy: LegacyConditions) {
         guard !legacy.conditions.isEmpty else { return nil }
         precondition(legacy.isWithinBounds, "checked by the decoder")
         var builder = LegacyTree()

@@ -84,9 +84,14 @@ extension UpdateExpression {
             case .add: actions.append(.add(path, index))
             }
         }
-        self.init(actions: actions, operands: operands, paths: paths, values: values)
+        self.init(
+            actions: actions,
+            operands: operands,
+            paths: paths,
+            values: values,
+            countsActions: false
+        )
         self.isLegacy = true
-        self.countsActions = false
     }
 }
 

@@ -6,17 +6,48 @@ public import DataModel
 /// of the item before the update; target paths exclude each other, so the order of the actions
 /// does not matter.
 public struct UpdateExpression: Sendable {
-    var actions: [UpdateAction]
-    /// Operands refer to earlier ones by index.
-    var operands: [UpdateOperand]
-    var paths: PathTable
-    /// The request's expression attribute values.
-    var values: [PackedValue]
+    /// The parsed parts, on the heap so that copying an expression retains one reference.
+    private final class Tree: Sendable {
+        let actions: [UpdateAction]
+        let operands: [UpdateOperand]
+        let paths: PathTable
+        let values: [PackedValue]
+
+        init(
+            _ actions: [UpdateAction],
+            _ operands: [UpdateOperand],
+            _ paths: PathTable,
+            _ values: [PackedValue]
+        ) {
+            (self.actions, self.operands) = (actions, operands)
+            (self.paths, self.values) = (paths, values)
+        }
+    }
+
+    private let tree: Tree
     /// Made of `AttributeUpdates`, whose refusals the service words differently.
     var isLegacy = false
     /// The request is limited as well as the item, see ``checkRequestSize()``; not so those of
     /// statements and with `AttributeUpdates`.
-    public var countsActions = true
+    public var countsActions: Bool
+
+    init(
+        actions: [UpdateAction],
+        operands: [UpdateOperand],
+        paths: PathTable,
+        values: [PackedValue],
+        countsActions: Bool
+    ) {
+        self.tree = Tree(actions, operands, paths, values)
+        self.countsActions = countsActions
+    }
+
+    var actions: [UpdateAction] { self.tree.actions }
+    /// Operands refer to earlier ones by index.
+    var operands: [UpdateOperand] { self.tree.operands }
+    var paths: PathTable { self.tree.paths }
+    /// The request's expression attribute values.
+    var values: [PackedValue] { self.tree.values }
 }
 
 extension UpdateExpression {

@@ -9,22 +9,56 @@ public enum ReturnConsumedCapacity: UInt8, Equatable, Sendable, CaseIterable {
 public struct ConsumedCapacity: Equatable, Sendable {
     public enum Kind: Equatable, Sendable { case read, write }
 
-    public var table: String
-    /// Twice the capacity units: an eventually consistent read takes half a unit.
-    public var halfUnits: Int
-    /// Transactions tell what kind of units these are.
-    public var kind: Kind?
-    /// The request asked for `INDEXES`: the table's share is told apart.
-    public var tellsTableApart: Bool
-    /// The table's share, if not all.
-    public var tableHalfUnits: Int?
-    public var locals: [IndexCapacity] = []
-    public var globals: [IndexCapacity] = []
+    private struct Fields: Equatable {
+        var table: String
+        var halfUnits: Int
+        var kind: Kind?
+        var tellsTableApart: Bool
+        var tableHalfUnits: Int?
+        var locals: [IndexCapacity] = []
+        var globals: [IndexCapacity] = []
+    }
+
+    /// The fields are boxed because every response has room for them and few fill it.
+    private var fields: Boxed<Fields>
 
     public init(table: String, halfUnits: Int, tellsTableApart: Bool = false) {
-        self.table = table
-        self.halfUnits = halfUnits
-        self.tellsTableApart = tellsTableApart
+        self.fields = Boxed(
+            Fields(table: table, halfUnits: halfUnits, tellsTableApart: tellsTableApart)
+        )
+    }
+
+    public var table: String {
+        get { self.fields.value.table }
+        set { self.fields.value.table = newValue }
+    }
+    /// Twice the capacity units: an eventually consistent read takes half a unit.
+    public var halfUnits: Int {
+        get { self.fields.value.halfUnits }
+        set { self.fields.value.halfUnits = newValue }
+    }
+    /// Whether the units are read or write units; only transactions report it.
+    public var kind: Kind? {
+        get { self.fields.value.kind }
+        set { self.fields.value.kind = newValue }
+    }
+    /// The request asked for `INDEXES`: the table's share is reported separately.
+    public var tellsTableApart: Bool {
+        get { self.fields.value.tellsTableApart }
+        set { self.fields.value.tellsTableApart = newValue }
+    }
+    /// The table's share; nil if it is the total.
+    public var tableHalfUnits: Int? {
+        get { self.fields.value.tableHalfUnits }
+        set { self.fields.value.tableHalfUnits = newValue }
+    }
+    public var locals: [IndexCapacity] {
+        get { self.fields.value.locals }
+        set { self.fields.value.locals = newValue }
+    }
+    public var globals: [IndexCapacity] {
+        get { self.fields.value.globals }
+        set { self.fields.value.globals = newValue }
     }
 }
 
