@@ -59,6 +59,9 @@ public struct JSONReader {
         self.offset = offset
     }
 
+    /// The number of input bytes that are still to be read.
+    public var remainingCount: Int { self.input.count - self.offset }
+
     // MARK: Values
 
     /// What the next value is; nothing is consumed but white space.

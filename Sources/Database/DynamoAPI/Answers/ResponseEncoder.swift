@@ -11,7 +11,12 @@ public enum ResponseEncoder {
     }
 
     public static func encode(_ response: OperationResponse) -> [UInt8] {
-        if case .written(let body) = response { return body }
+        switch response {
+        case .written(let body): return body
+        case .itemChanged(let answer) where answer.isEmpty:
+            return [UInt8(ascii: "{"), UInt8(ascii: "}")]
+        default: break
+        }
         var writer = JSONWriter(reserving: self.estimate(response))
         writer.beginObject()
         switch response {

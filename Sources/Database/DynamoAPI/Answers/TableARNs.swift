@@ -13,7 +13,7 @@ public struct TableARNs: Sendable {
 
     /// Records a table identifier of the request, if it is an ARN.
     mutating func note(_ identifier: String) {
-        guard identifier.utf8.starts(with: "arn:".utf8) else { return }
+        guard RequestedTable.isARN(identifier) else { return }
         self.byName[RequestedTable.name(identifier)] = identifier
     }
 

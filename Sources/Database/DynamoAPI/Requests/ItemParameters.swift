@@ -39,6 +39,9 @@ enum ItemParameter: UInt8, CaseIterable {
 
     /// The member with this name, or nil.
     static func named(_ text: JSONText, _ json: JSONReader) -> ItemParameter? {
+        if json.isText(text, "TableName") { return .tableName }
+        if json.isText(text, "Key") { return .key }
+        if json.isText(text, "Item") { return .item }
         guard text.range.count < self.byLength.count else { return nil }
         for candidate in self.byLength[text.range.count] where json.isText(text, candidate.name) {
             return candidate
@@ -140,6 +143,10 @@ struct ItemParameters {
         switch parameter {
         case .tableName:
             let text = try reader.string()
+            guard RequestedTable.isARN(text) else {
+                self.table = text
+                return
+            }
             reader.arns.note(text)
             // Of a transaction it is looked at later, with its other members.
             guard self.style != .uncounted else {
@@ -150,9 +157,9 @@ struct ItemParameters {
             self.table = try RequestedTable.name(text, in: reader.region)
         case .indexName: self.index = try reader.string()
         case .item: (self.item, self.itemProblem) = try Self.attributes(&reader)
-        case .key: (self.key, self.keyProblem) = try Self.attributes(&reader)
+        case .key: (self.key, self.keyProblem) = try Self.attributes(&reader, areKey: true)
         case .exclusiveStartKey:
-            (self.startKey, self.startKeyProblem) = try Self.attributes(&reader)
+            (self.startKey, self.startKeyProblem) = try Self.attributes(&reader, areKey: true)
         case .conditionExpression: self.condition = try reader.bytes()
         case .updateExpression: self.update = try reader.bytes()
         case .projectionExpression: self.projection = try reader.bytes()
@@ -181,6 +188,20 @@ struct ItemParameters {
     }
 
     // MARK: Checked members
+
+    /// Returns the table's name if it is valid and the request has no other member than `subject`.
+    ///
+    /// Most GetItem, PutItem and DeleteItem requests have this form, and need no other check than
+    /// that of their attributes. `ConsistentRead` is always valid and does not count.
+    func table(ifOnlyWith subject: ItemParameter) -> String? {
+        var expected = ItemParameterSet(rawValue: 0)
+        expected.insert(.tableName)
+        expected.insert(subject)
+        if self.present.contains(.consistentRead) { expected.insert(.consistentRead) }
+        guard self.present == expected, let table = self.table, RequestedTable.isGood(table)
+        else { return nil }
+        return table
+    }
 
     /// Checks that expressions, their bindings and the older members go together.
     func checkExpressions(
@@ -211,9 +232,12 @@ struct ItemParameters {
     // MARK: Parts of requests
 
     static func attributes(
-        _ reader: inout RequestReader
+        _ reader: inout RequestReader,
+        areKey: Bool = false
     ) throws(ServiceError) -> (Item?, AttributeProblem?) {
-        var attributes = AttributeReader(reserving: 1_024, reader.style)
+        // Packed attributes are shorter than their JSON, so most items never grow their buffer.
+        let capacity = min(reader.json.remainingCount, areKey ? 128 : 2_048)
+        var attributes = AttributeReader(reserving: capacity, reader.style)
         let item = try attributes.item(&reader)
         return (item, attributes.problem)
     }

@@ -22,9 +22,17 @@ public enum RequestedTable {
         }
     }
 
+    /// Whether a table identifier starts with `arn:`.
+    static func isARN(_ text: String) -> Bool {
+        var text = text
+        return text.withUTF8 { bytes in
+            bytes.count >= 4 && bytes[3] == UInt8(ascii: ":") && bytes.starts(with: "arn".utf8)
+        }
+    }
+
     /// A table's name; of an ARN (`arn:aws:dynamodb:region:account:table/NAME`) the name in it.
     public static func name(_ text: String) -> String {
-        guard text.utf8.starts(with: "arn:".utf8),
+        guard self.isARN(text),
             let slash = text.utf8.firstIndex(of: UInt8(ascii: "/"))
         else { return text }
         let rest = text[text.utf8.index(after: slash)...]
@@ -39,14 +47,14 @@ public enum RequestedTable {
 
     /// Whether the text is an ARN of another region.
     static func isForeign(_ text: String, to region: String?) -> Bool {
-        guard let region, text.utf8.starts(with: "arn:".utf8) else { return false }
+        guard let region, self.isARN(text) else { return false }
         let parts = text.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         return parts.count == 6 && parts[3] != region
     }
 
     /// Refuses an ARN that is not one of a table; anything else is a name.
     static func checkARN(_ text: String) throws(ServiceError) {
-        guard text.utf8.starts(with: "arn:".utf8) else { return }
+        guard self.isARN(text) else { return }
         let parts = text.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         let path = parts.last?.split(separator: "/", omittingEmptySubsequences: false) ?? []
         guard parts.count == 6, path.count >= 2 else { throw self.malformed(text) }
@@ -57,7 +65,7 @@ public enum RequestedTable {
 
     /// The same of a request on items, which is told of in other words.
     static func checkItemARN(_ text: String) throws(ServiceError) {
-        guard text.utf8.starts(with: "arn:".utf8) else { return }
+        guard self.isARN(text) else { return }
         let parts = text.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         guard parts.count == 6, !parts[2].isEmpty else { throw self.malformed(text) }
         guard parts[5].hasPrefix("table/") else {

@@ -142,7 +142,7 @@ private struct BatchGetParameters {
         try reader.beginArray(.list)
         while try reader.nextElement() {
             count += 1
-            let (key, problem) = try ItemParameters.attributes(&reader)
+            let (key, problem) = try ItemParameters.attributes(&reader, areKey: true)
             if let key { self.keys.append(key) }
             self.problem = self.problem ?? problem
         }

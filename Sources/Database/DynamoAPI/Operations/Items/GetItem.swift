@@ -48,6 +48,11 @@ extension ServiceOperation {
         .reads
     ) { (reader) throws(ServiceError) in
         let parameters = try ItemParameters(whole: "GetItemInput", &reader, members)
+        if let table = parameters.table(ifOnlyWith: .key) {
+            var request = GetItemRequest(table: table, key: try parameters.checkedKey())
+            request.consistentRead = parameters.consistentRead
+            return .getItem(request)
+        }
         let checked = try parameters.checkRead(requiresKey: true)
         try parameters.checkExpressions([.projectionExpression], legacy: [.attributesToGet])
         var request = GetItemRequest(table: checked.table, key: try parameters.checkedKey())

@@ -79,6 +79,8 @@ public struct ItemChangedResponse: Equatable, Sendable {
         self.consumed = consumed
         self.collection = collection
     }
+
+    var isEmpty: Bool { self.attributes == nil && self.consumed == nil && self.collection == nil }
 }
 
 extension ItemWrite {
@@ -97,14 +99,21 @@ extension ItemWrite {
         _ reader: inout RequestReader,
         _ action: (Item) -> Action
     ) throws(ServiceError) -> Operation {
-        let members = Self.members.union(ItemParameterSet([subject]))
+        var members = Self.members
+        members.insert(subject)
         let parameters = try ItemParameters(whole: shape, &reader, members, .counted)
+        func checkedSubject() throws(ServiceError) -> Item {
+            subject == .item ? try parameters.checkedItem() : try parameters.checkedKey()
+        }
+        if let table = parameters.table(ifOnlyWith: subject) {
+            return .write(ItemWrite(table: table, action: action(try checkedSubject())))
+        }
         let terms = try parameters.checkWrite(requiring: subject)
         try parameters.checkExpressions(
             [.conditionExpression],
             legacy: [.expected, .conditionalOperator]
         )
-        let item = subject == .item ? try parameters.checkedItem() : try parameters.checkedKey()
+        let item = try checkedSubject()
         guard terms.returnValues == .none || terms.returnValues == .allOld else {
             throw .counted("ReturnValues can only be ALL_OLD or NONE")
         }
