@@ -12,6 +12,8 @@ public struct Catalog: Sendable {
     public private(set) var version: UInt64 = 0
     /// In the order of creation, and so of their ids.
     public internal(set) var tables: [TableRecord] = []
+    /// The layout of each table, at the table's position.
+    public internal(set) var layouts: [TableLayout] = []
     public internal(set) var map = PartitionMap()
     var sealed = SealedTables()
     public internal(set) var roster: Roster
@@ -77,18 +79,6 @@ public struct Catalog: Sendable {
         self.map.groups(of: table) ?? self.sealed.map.groups(of: table) ?? []
     }
 
-    /// Positions of tables that are being made, begin a stream or an export, or that a region is
-    /// joining or leaving.
-    public var unsettled: [Int] {
-        self.tables.indices.filter { position in
-            self.tables[position].status == .creating
-                || self.tables[position].awaitsShards
-                || self.tables[position].global?.replicas.contains {
-                    $0.status == .creating || $0.status == .deleting
-                } == true
-        }
-    }
-
     /// The replica that `node` would hold now.
     public func current(_ node: NodeID) -> ReplicaID {
         self.roster[node]?.replica ?? ReplicaID(node: node, incarnation: 1)
@@ -146,7 +136,10 @@ public struct Catalog: Sendable {
     public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> Change {
         precondition(index > self.version, "catalog commands apply once and in order")
         self.version = index
-        defer { self.forgetOrphanedMoves() }
+        defer {
+            self.updateLayouts()
+            self.forgetOrphanedMoves()
+        }
         switch command {
         case .createTable(let record):
             return self.create(record, at: index)
@@ -187,6 +180,10 @@ public struct Catalog: Sendable {
         broken.expect(
             self.positionByName.count == self.tables.count,
             "\(self.positionByName.count) names of \(self.tables.count) tables"
+        )
+        broken.expect(
+            self.layouts.elementsEqual(self.tables) { $0.id == $1.id && $0.version == $1.version },
+            "the layouts do not match the tables"
         )
         for (position, table) in self.tables.enumerated() {
             broken.expect(
@@ -327,6 +324,8 @@ extension Catalog {
         self.moves = moves
         self.reindex()
         self.reindexIndexes()
+        self.layouts = []
+        self.updateLayouts()
     }
 }
 

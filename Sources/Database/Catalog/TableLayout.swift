@@ -1,28 +1,104 @@
 public import DataModel
 public import DynamoAPI
+public import GlobalReplication
 public import Primitives
 
-/// What a request for one item needs of its table: a whole record is dear to copy.
-public struct TableLayout {
+/// The facts about one version of a table that requests and periodic scans need.
+///
+/// A ``TableRecord`` is expensive to copy, and calling one of its methods copies it. The catalog
+/// therefore derives a layout whenever a table changes. All facts hold for the catalog's region.
+public final class TableLayout: Sendable {
     public let id: TableID
     public let schema: KeySchema
     public let locals: [IndexDefinition]
     public let globals: [IndexRecord]
+    /// Whether an index, or the table with its indexes, is being created.
+    public let isCreatingIndexes: Bool
+    /// Whether the catalog waits for a load to be indexed or for an archive to be complete.
+    public let awaitsLoadOrArchive: Bool
+
+    let version: UInt64
+    /// The name under which the catalog finds the table.
+    fileprivate let key: String
+    fileprivate let serves: Bool
+    fileprivate let isUnsettled: Bool
+    /// The global table and the time of joining that replicated changes must name.
+    private let membership: (id: GlobalTableID, joined: Stamp)?
+
+    fileprivate init(_ table: TableRecord, key: String, in region: RegionID) {
+        self.id = table.id
+        self.schema = table.schema
+        self.locals = table.options.locals
+        self.globals = table.options.globals
+        self.isCreatingIndexes =
+            table.isBeingMade(in: region) || self.globals.contains { $0.status == .creating }
+        self.awaitsLoadOrArchive =
+            table.options.load?.isFilled == true || table.awaitsArchive(in: region)
+        self.version = table.version
+        self.key = key
+        self.serves = table.serves(in: region)
+        self.isUnsettled =
+            table.status == .creating || table.awaitsShards
+            || table.global?.replicas.contains {
+                $0.status == .creating || $0.status == .deleting
+            } == true
+        if let global = table.global, let joined = global.joined(region), !table.isStrong,
+            !table.hasLapsed(in: region)
+        {
+            self.membership = (global.id, joined)
+        } else {
+            self.membership = nil
+        }
+    }
+
+    /// Whether replicated changes are for this table and for this region's current membership.
+    ///
+    /// While a region was not a member, deletions elsewhere may have left no tombstone. Changes
+    /// that were sent to it earlier would bring those items back.
+    public func acceptsChanges(for id: GlobalTableID, joined: Stamp) -> Bool {
+        guard let membership else { return false }
+        return membership.id == id && membership.joined == joined
+    }
 }
 
 extension Catalog {
-    /// Nil unless the table's items may be read and written here.
+    /// Up to this many tables, comparing names is faster than hashing one.
+    private static let linearSearchMax = 8
+
+    /// Returns the layout of a table in any state.
+    public func layout(named name: String) -> TableLayout? {
+        guard self.layouts.count > Self.linearSearchMax else {
+            return self.layouts.first { $0.key == name }
+        }
+        return self.position(named: name).map { self.layouts[$0] }
+    }
+
+    /// Returns the layout of a table whose items may be read and written here.
     public func layout(ofTable name: String) -> TableLayout? {
-        // Field by field: a method of the record would be given a copy of it.
-        guard let position = self.position(named: name),
-            self.tables[position].status.serves(in: self.region, self.tables[position].global)
-        else { return nil }
-        return TableLayout(
-            id: self.tables[position].id,
-            schema: self.tables[position].schema,
-            locals: self.tables[position].options.locals,
-            globals: self.tables[position].options.globals
-        )
+        guard let layout = self.layout(named: name), layout.serves else { return nil }
+        return layout
+    }
+
+    /// Positions of tables that are being created, start a stream or an export, or that a region is
+    /// joining or leaving.
+    public var unsettled: [Int] { self.layouts.indices.filter { self.layouts[$0].isUnsettled } }
+
+    /// Derives the layouts of changed tables; every change of a table raises its version.
+    mutating func updateLayouts() {
+        var old = self.layouts[...]
+        var layouts: [TableLayout] = []
+        layouts.reserveCapacity(self.tables.count)
+        for position in self.tables.indices {
+            let (id, version) = (self.tables[position].id, self.tables[position].version)
+            old = old.drop { $0.id < id }
+            if let layout = old.first, layout.id == id, layout.version == version {
+                layouts.append(layout)
+            } else {
+                let table = self.tables[position]
+                layouts.append(TableLayout(table, key: self.key(of: table), in: self.region))
+            }
+        }
+        self.layouts = layouts
     }
 }
 

@@ -208,6 +208,28 @@ enum CatalogSamples {
         }
     }
 
+    @Test("layouts follow every change of the tables, with few tables and with many")
+    func layouts() {
+        for seed in 0..<10 as Range<UInt64> {
+            var random = SplitMix64(seed: seed)
+            var catalog = CatalogSamples.catalog()
+            for index in 1...60 as ClosedRange<UInt64> {
+                let extra = CatalogSamples.record("extra-\(index)", Requests.plain, .active)
+                let command =
+                    index <= 2 * seed
+                    ? .createTable(extra) : CatalogSamples.command(&random, at: index, on: catalog)
+                _ = catalog.apply(command, at: index)
+                #expect(catalog.layouts.map(\.id) == catalog.tables.map(\.id))
+                for table in catalog.tables {
+                    let serving = catalog.servingTable(named: table.name)
+                    #expect(catalog.layout(ofTable: table.name)?.id == serving?.id)
+                    #expect(catalog.layout(named: table.name)?.globals == table.options.globals)
+                }
+                #expect(catalog.layout(named: "absent") == nil)
+            }
+        }
+    }
+
     @Test("a stored catalog that was cut is an error and changes nothing readable into traps")
     func restoresWholeStatesOnly() {
         var catalog = CatalogSamples.catalog()

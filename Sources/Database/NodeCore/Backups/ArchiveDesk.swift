@@ -59,11 +59,8 @@ enum ArchiveDesk {
     ) -> [Message] {
         let region = turn.settings.region
         var messages: [Message] = []
-        // Thousands of tables are passed over here: what is read of them is read in place.
-        for position in catalog.tables.indices
-        where catalog.tables[position].options.load?.isFilled == true
-            || catalog.tables[position].awaitsArchive(in: region)
-        {
+        for position in catalog.layouts.indices
+        where catalog.layouts[position].awaitsLoadOrArchive {
             let table = catalog.tables[position]
             for partition in catalog.writers(of: table.id) {
                 guard let group = groups[partition: partition.id],

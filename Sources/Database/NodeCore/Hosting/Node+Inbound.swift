@@ -12,7 +12,9 @@ extension Node {
     /// Takes changes in, or sends them on to who leads; `until` says how long they may wait for a
     /// leader, if they have waited before.
     mutating func receive(_ message: ReplicationBatch, until: Instant? = nil) {
-        guard let table = self.catalog.table(named: message.table), self.isMeant(message, table)
+        guard let table = self.catalog.layout(named: message.table),
+            table.acceptsChanges(for: message.id, joined: message.joined)
+                || self.settings.bug == .namesakeFed
         else {
             // A new replica's backfill can arrive before the replica is created.
             let isEarly = self.settings.isImmediate && message.chunk != 0
@@ -120,18 +122,6 @@ extension Node {
             message.isRelayed = false
             self.receive(message, until: entry.until)
         }
-    }
-
-    /// Whether changes are for this table and for this region as a member of it.
-    ///
-    /// While a region was none, deletions elsewhere may have left no trace: what was on its way to
-    /// it from before would bring the items back.
-    private func isMeant(_ message: ReplicationBatch, _ table: TableRecord) -> Bool {
-        if self.settings.bug == .namesakeFed { return true }
-        let own = self.settings.region
-        return table.global?.id == message.id && !table.isStrong
-            && table.global?.joined(own) == message.joined
-            && !table.hasLapsed(in: own)
     }
 
     private mutating func take(

@@ -82,13 +82,8 @@ extension Node {
     mutating func reportIndexes() {
         guard self.catalogLeader != nil else { return }
         let own = self.settings.region
-        // Thousands of tables are passed over here: what is read of them is read in place.
-        for position in self.catalog.tables.indices
-        where self.catalog.tables[position].isBeingMade(in: own)
-            || self.catalog.tables[position].options.globals.contains(where: {
-                $0.status == .creating
-            })
-        {
+        for position in self.catalog.layouts.indices
+        where self.catalog.layouts[position].isCreatingIndexes {
             let table = self.catalog.tables[position]
             let isBeingMade = table.isBeingMade(in: own)
             for index in table.options.globals where isBeingMade || index.status == .creating {
