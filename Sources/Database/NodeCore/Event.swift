@@ -40,7 +40,7 @@ public enum Event: Sendable {
     /// A node of the region, perhaps this one, is about to stop: until then it is to lead nothing.
     case relieve(NodeID, until: Instant)
     /// How a function's call ended.
-    case answered(UInt64, FunctionAnswer)
+    indirect case answered(UInt64, FunctionAnswer)
     /// An operator wants these shards to give way to the next.
     case rollShards([OpenShard])
     /// Who is in the cluster from now on; one that is not later than the last changes nothing.
@@ -48,7 +48,7 @@ public enum Event: Sendable {
     /// Other settings, of which a node takes those that can change while it runs.
     indirect case settings(NodeSettings)
     /// An operator wants partitions split or merged; only the catalog's leader can see to it.
-    case reshape(Reshaping)
+    indirect case reshape(Reshaping)
     /// An operator wants to know the middle of the bytes of a partition that is led here.
     case survey(PartitionID)
     /// Every node was dead before any of those that run now was started: nobody leads, and nobody
@@ -61,11 +61,11 @@ public enum Event: Sendable {
 public enum Origin: Hashable, Sendable {
     case client(RequestID)
     /// A node of the region that handed the operation over; `call` names it there.
-    case peer(NodeID, call: UInt64)
+    indirect case peer(NodeID, call: UInt64)
     /// A statement of this node, one of whose requests it is.
-    case statement(UInt64, part: Int)
+    indirect case statement(UInt64, part: Int)
     /// The same of another node of the region: it is told the answer itself, not its bytes.
-    case asker(NodeID, call: UInt64)
+    indirect case asker(NodeID, call: UInt64)
 }
 
 /// The outcome of an operation; the host turns it into bytes.
@@ -74,7 +74,7 @@ public enum Answer: Sendable {
     case success(OperationResponse, VersionNote?)
     case failure(ServiceError)
     /// Bytes that the node which did the work already made; `fields` are header lines.
-    case relayed(status: UInt16, fields: [UInt8], body: [UInt8])
+    indirect case relayed(status: UInt16, fields: [UInt8], body: [UInt8])
     /// Only to peers: this node does not lead the partition.
     case notLeader(hint: NodeID?)
 }
@@ -94,7 +94,7 @@ public enum Effect: Sendable {
     /// The destinations have applied these changes.
     indirect case delivered(UInt64, Result<[WaitingChange], DeliveryError>)
     /// Send a client's operation to the node that can carry it out.
-    case handOver(RequestID, Operation, to: NodeID, call: UInt64)
+    indirect case handOver(RequestID, Operation, to: NodeID, call: UInt64)
     /// Write the incarnation into the identity of the data directory, before anything else of it.
     case adoptIncarnation(UInt32)
     /// Call a function, and tell by ``Event/answered(_:_:)`` how it went.
@@ -106,5 +106,11 @@ public enum Effect: Sendable {
     /// What should never be, for the log: another node sent what this one cannot take.
     case complaint(String)
     /// A probe came back.
-    case probed(NodeID, id: UInt64, sentAt: Instant, arrivedAt: Instant, returnedAt: Instant)
+    indirect case probed(
+        NodeID,
+        id: UInt64,
+        sentAt: Instant,
+        arrivedAt: Instant,
+        returnedAt: Instant
+    )
 }

@@ -48,6 +48,12 @@ public struct PartitionMap: Equatable, Sendable {
         return self.tables[index].partitions[self.tables[index].place { $0.isAbove(key) }]
     }
 
+    /// Returns only the id of the partition that holds a storage key, which avoids a copy.
+    public func partitionID(of table: TableID, holding key: [UInt8]) -> PartitionID? {
+        guard let index = self.index(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].place { $0.isAbove(key) }].id
+    }
+
     /// The partition that holds the first keys of a token.
     public func partition(of table: TableID, for token: Token) -> PlacedPartition? {
         guard let index = self.index(of: table) else { return nil }

@@ -155,7 +155,7 @@ struct Gate {
                 .write,
                 halfUnits: 2 * share.units,
                 to: index,
-                in: catalog.map.partition(of: index, holding: entry)?.id,
+                in: catalog.map.partitionID(of: index, holding: entry),
                 at: ItemKey(trusted: entry)
             )
             self.charge(charge, source: .index, catalog, now: now)

@@ -71,6 +71,8 @@ public struct HeatMeters: Sendable {
 
     /// By the slots of the replicas.
     private var running: [HeatMeter?] = []
+    /// The partition of each running meter; reading it from the meter would copy the meter.
+    private var partitions: [PartitionID?] = []
     private var since: Instant
     /// Nil until the first period is over: heat is not known then.
     public private(set) var last: Period?
@@ -84,11 +86,20 @@ public struct HeatMeters: Sendable {
         of partition: PartitionID,
         slot: Int
     ) {
-        while self.running.count <= slot { self.running.append(nil) }
-        if self.running[slot]?.partition != partition {
-            self.running[slot] = HeatMeter(partition, seed: self.since.nanoseconds)
+        if slot >= self.partitions.count || self.partitions[slot] != partition {
+            self.startMeter(of: partition, slot: slot)
         }
         self.running[slot]?.count(use, halfUnits: halfUnits, at: key)
+    }
+
+    @inline(never)
+    private mutating func startMeter(of partition: PartitionID, slot: Int) {
+        while self.running.count <= slot {
+            self.running.append(nil)
+            self.partitions.append(nil)
+        }
+        self.running[slot] = HeatMeter(partition, seed: self.since.nanoseconds)
+        self.partitions[slot] = partition
     }
 
     /// Begins the next period if this one has lasted so long.
@@ -99,6 +110,7 @@ public struct HeatMeters: Sendable {
         var period = Period(span: now.since(self.since))
         for case let meter? in self.running { period.meters[meter.partition] = meter }
         self.running.removeAll(keepingCapacity: true)
+        self.partitions.removeAll(keepingCapacity: true)
         self.since = now
         self.last = period
         return true

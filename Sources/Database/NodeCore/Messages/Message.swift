@@ -11,6 +11,9 @@ public import Throttling
 ///
 /// Within a region: greetings, Raft, snapshots, forwarded work and the catalog. Between regions:
 /// replication, global table specifications and probes.
+///
+/// A payload of more than two words is `indirect`, so that a message is passed in registers and
+/// copied with at most one retain.
 public enum Message: Sendable {
     // Liveness, within a region.
     /// `boot` differs for each start of the sender's process; zero from one that nobody hears.
@@ -20,7 +23,7 @@ public enum Message: Sendable {
     case clockReading(at: Instant, wall: WallTime)
 
     /// One Raft message of one group, from one incarnation to another.
-    case raft(PartitionID, from: ReplicaID, to: ReplicaID, RaftMessage)
+    indirect case raft(PartitionID, from: ReplicaID, to: ReplicaID, RaftMessage)
 
     // A node that lost its disk asks for a new incarnation; `boot` differs for each start of its
     // process.
@@ -28,58 +31,58 @@ public enum Message: Sendable {
     /// Answers the process that asked, and no later one.
     case welcome(incarnation: UInt32, boot: UInt64)
 
-    case snapshotChunk(SnapshotChunk)
-    case snapshotReceived(PartitionID, from: ReplicaID, stream: UInt64, sequence: UInt64)
+    indirect case snapshotChunk(SnapshotChunk)
+    indirect case snapshotReceived(PartitionID, from: ReplicaID, stream: UInt64, sequence: UInt64)
 
     /// A client's operation for a partition led elsewhere: the request bytes as the host keeps
     /// them.
     case operation(call: UInt64, request: [UInt8])
-    case operationAnswer(call: UInt64, OperationAnswer)
+    indirect case operationAnswer(call: UInt64, OperationAnswer)
     /// An operation that a statement of the sender needs, as ``Operation/encoded()`` has it.
     case ask(call: UInt64, request: [UInt8])
 
     // Parts of operations that span partitions.
-    case work(call: UInt64, PartitionID, PartitionWork)
-    case workDone(call: UInt64, WorkResult)
+    indirect case work(call: UInt64, PartitionID, PartitionWork)
+    indirect case workDone(call: UInt64, WorkResult)
 
     /// Asks the catalog's leader how far the catalog's log is committed.
     case catalogFence(call: UInt64)
-    case catalogFenced(call: UInt64, index: UInt64?)
+    indirect case catalogFenced(call: UInt64, index: UInt64?)
 
     /// A partition of a table that is being made has a leader that serves.
     case partitionReady(TableID, PartitionID)
-    case partitionReport(TableID, PartitionReport)
+    indirect case partitionReport(TableID, PartitionReport)
     /// As far as the sender knows a partition can never have a leader again.
     case partitionLost(TableID, PartitionID)
     /// To a partition's leader: the sender's catalog says that its table or index is gone.
     case partitionEnded(PartitionID)
     /// A group's leader works on the move of that command, or has committed its target.
-    case moveReport(PartitionID, since: UInt64, isDone: Bool)
+    indirect case moveReport(PartitionID, since: UInt64, isDone: Bool)
     /// To the catalog's leader: how far a partition is that is split or merged, or was.
-    case lineage(LineageReport)
+    indirect case lineage(LineageReport)
     /// To the catalog's leader, which decides by it what is split and merged.
-    case heat(HeatReport)
+    indirect case heat(HeatReport)
     /// Between the catalog's leader and the others; format 13, and only while capacity is on.
-    case capacity(CapacityNews)
+    indirect case capacity(CapacityNews)
 
-    case replicate(ReplicationBatch)
-    case replicated(ReplicationAnswer)
+    indirect case replicate(ReplicationBatch)
+    indirect case replicated(ReplicationAnswer)
 
     /// From format 15 on, and only of strong tables.
     indirect case quorum(QuorumPost)
     /// To the leader of a strong table's first partition: this region asks to keep the table.
     case survive(PartitionID, log: UInt64)
-    case globalTable(GlobalTableNotice)
-    case globalTableAnswer(GlobalTableAnswer)
+    indirect case globalTable(GlobalTableNotice)
+    indirect case globalTableAnswer(GlobalTableAnswer)
 
     /// From format 13 on, and only where requests are traced; nothing to the core.
     indirect case trace(TraceMark)
 
     // Measurements of links.
     case probe(id: UInt64, sentAt: Instant)
-    case probeAnswer(id: UInt64, sentAt: Instant, arrivedAt: Instant)
+    indirect case probeAnswer(id: UInt64, sentAt: Instant, arrivedAt: Instant)
     /// Part of a burst that loads a link; counted by the receiving host, nothing to the core.
-    case probeLoad(id: UInt64, sentAt: Instant, padding: [UInt8])
+    indirect case probeLoad(id: UInt64, sentAt: Instant, padding: [UInt8])
 }
 
 extension Message {

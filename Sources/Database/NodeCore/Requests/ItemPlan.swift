@@ -33,57 +33,62 @@ struct ItemPlan {
 
     init(_ operation: Operation) throws(ServiceError) {
         do throws(ExpressionError) {
-            self = try Self.parsed(operation)
+            switch operation {
+            case .getItem(let request): try self.init(request)
+            case .write(let write): try self.init(write)
+            default: preconditionFailure("not an operation on one item")
+            }
         } catch {
-            // Of single writes the service counts the errors.
+            // DynamoDB counts the errors of single writes.
             throw operation.isItemWrite ? .counted(error.message) : .validation(error.message)
         }
     }
 
-    private init(table: String, action: Action, key: Item) {
-        self.table = table
-        self.action = action
-        self.key = key
+    private init(_ request: GetItemRequest) throws(ExpressionError) {
+        var projection: ProjectionExpression?
+        if request.projection != nil || request.attributesToGet != nil || !request.bindings.isEmpty
+        {
+            var names = try Substitutions(request.bindings)
+            projection = try names.projection(request.projection, request.attributesToGet)
+            try names.requireAllUsed()
+        }
+        self.table = request.table
+        self.action = .get(consistent: request.consistentRead, projection)
+        self.key = request.key
+        self.capacity = request.returnConsumedCapacity
+        self.isStatement = request.isStatement
+        self.tellsVersions = request.tellsVersions
     }
 
     init(_ write: ItemWrite) throws(ExpressionError) {
-        var names = try Substitutions(write.terms.bindings)
-        let action: Action =
-            switch write.action {
-            case .put(let item): .put(item)
-            case .update(_, let text): .update(try names.update(text, write.attributeUpdates))
-            case .delete, .check: .delete
-            }
-        self.init(table: write.table, action: action, key: write.key)
-        self.condition = try names.condition(write.terms.condition, write.terms.expected)
-        if !write.terms.bindings.isEmpty { try names.requireAllUsed() }
+        var hasExpressions =
+            write.terms.condition != nil || write.terms.expected != nil
+            || !write.terms.bindings.isEmpty
+        switch write.action {
+        case .put(let item): (self.action, self.key) = (.put(item), item)
+        case .delete(let key), .check(let key): (self.action, self.key) = (.delete, key)
+        case .update(let key, _):
+            (self.action, self.key) = (.update(nil), key)
+            hasExpressions = true
+        }
+        self.table = write.table
         self.returnValues = write.terms.returnValues
         self.returnsItemOnConditionFailure = write.terms.returnsItemOnConditionFailure
         self.returnsCollectionSize = write.terms.returnsCollectionSize
         self.capacity = write.terms.returnConsumedCapacity
         self.tellsVersions = write.terms.tellsVersions
         self.tableID = write.terms.table
+        if hasExpressions { try self.parseExpressions(of: write) }
     }
 
-    static func parsed(_ operation: Operation) throws(ExpressionError) -> ItemPlan {
-        switch operation {
-        case .getItem(let request):
-            var names = try Substitutions(request.bindings)
-            let projection = try names.projection(request.projection, request.attributesToGet)
-            try names.requireAllUsed()
-            var plan = ItemPlan(
-                table: request.table,
-                action: .get(consistent: request.consistentRead, projection),
-                key: request.key
-            )
-            plan.capacity = request.returnConsumedCapacity
-            plan.isStatement = request.isStatement
-            plan.tellsVersions = request.tellsVersions
-            return plan
-        case .write(let write): return try ItemPlan(write)
-        default:
-            preconditionFailure("not an operation on one item")
+    @inline(never)
+    private mutating func parseExpressions(of write: ItemWrite) throws(ExpressionError) {
+        var names = try Substitutions(write.terms.bindings)
+        if case .update(_, let text) = write.action {
+            self.action = .update(try names.update(text, write.attributeUpdates))
         }
+        self.condition = try names.condition(write.terms.condition, write.terms.expected)
+        try names.requireAllUsed()
     }
 }
 

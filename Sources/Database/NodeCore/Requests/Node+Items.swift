@@ -24,16 +24,15 @@ extension Node {
             }
             let key = try plan.itemKey(table.schema)
             try plan.check(table)
-            guard let partition = self.catalog.map.partition(of: table.id, holding: key.bytes)
+            guard let partition = self.catalog.map.partitionID(of: table.id, holding: key.bytes)
             else {
                 return self.confirmMissing(operation, origin, retryUntil)
             }
             let needsLeader = plan.needsLeader
             let group =
-                plan.isRead
-                ? self.readable(partition.id, needsLeader) : self.writable(partition.id)
+                plan.isRead ? self.readable(partition, needsLeader) : self.writable(partition)
             guard let group else {
-                let node = self.workNode(for: partition)
+                let node = self.catalog.map.partition(partition).flatMap { self.workNode(for: $0) }
                 return self.send(operation, origin, to: node, retryUntil: retryUntil)
             }
             if needsLeader, group.isStrong,

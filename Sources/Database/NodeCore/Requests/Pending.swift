@@ -11,11 +11,11 @@ enum Pending {
     /// A write was refused by a state that is not committed yet.
     case refusal(Origin, ServiceError)
     /// Part of a batch, with what is to be said of it.
-    case work(WorkOrigin, WorkResult)
+    indirect case work(WorkOrigin, WorkResult)
     /// Changes of another region, and what is answered.
-    case replication(ReplicationBatch, ReplicationAnswer)
+    indirect case replication(ReplicationBatch, ReplicationAnswer)
     /// A change of the catalog.
-    case catalog(CatalogWaiter)
+    indirect case catalog(CatalogWaiter)
 }
 
 /// Who waits for a change of the catalog.

@@ -148,13 +148,13 @@ struct Call {
         /// Part of an operation that spans partitions.
         case part(coordinator: UInt64, part: Int)
         /// Whether a new replica's region has the name free.
-        case inquiry(CatalogRequest, RegionID, until: Instant)
+        indirect case inquiry(CatalogRequest, RegionID, until: Instant)
         /// Whether this region is still to get a replica.
-        case question(GlobalTableID)
+        indirect case question(GlobalTableID)
         /// How far the catalog is committed; the operation is tried again once that is applied.
         case fence(Origin, Operation, retryUntil: Instant)
         /// Part of a batch for a global index or an heir.
-        case feed(FeedOrigin)
+        indirect case feed(FeedOrigin)
         /// One query of a stale read's lookup.
         case history(UInt64, part: Int)
     }
