@@ -11,6 +11,9 @@ public import Primitives
 /// The hash sums into the partition's digest and the size is the item's as DynamoDB counts it; both
 /// stand in the record so that a write need not walk the version that it replaces. A tombstone has
 /// neither item nor size, and a hash of zero: digests tell live items only.
+///
+/// The type stores only the encoded bytes, which its initializers validate, and reads each field in
+/// place. A record is therefore one pointer, and cheap to copy into commands and overlays.
 public struct ItemRecord: Equatable, Sendable {
     private static let tombstoneFlag: UInt8 = 1
     private static let othersFlag: UInt8 = 2
@@ -20,17 +23,59 @@ public struct ItemRecord: Equatable, Sendable {
 
     /// The encoded record.
     public let bytes: [UInt8]
-    public let version: VersionVector
-    /// What the record adds to its digest bucket.
-    public let hash: UInt64
-    /// The item's size as DynamoDB counts it; zero for a tombstone.
-    public let size: Int
-    public let isTombstone: Bool
-    /// Of a version that a transaction made.
-    public let transaction: TransactionTag?
-    private let imageStart: Int
 
-    public var stamp: Stamp { self.version.stamp }
+    public var stamp: Stamp { self.stamp(at: 1) }
+
+    /// The stamp and its causal past; allocates if other regions have written the item.
+    public var version: VersionVector {
+        guard self.has(Self.othersFlag) else { return VersionVector(self.stamp) }
+        var reader = ByteReader(self.bytes, in: Self.headerSize..<self.bytes.count)
+        guard let version = try? VersionVector(stamp: self.stamp, othersFrom: &reader) else {
+            preconditionFailure("a validated record has a malformed version vector")
+        }
+        return version
+    }
+
+    /// What the record adds to its digest bucket.
+    public var hash: UInt64 { UInt64(littleEndian: self.load(at: 1 + Stamp.encodedSize)) }
+
+    /// The item's size as DynamoDB counts it; zero for a tombstone.
+    public var size: Int { Int(UInt32(littleEndian: self.load(at: Self.headerSize - 4))) }
+
+    public var isTombstone: Bool { self.has(Self.tombstoneFlag) }
+
+    /// The transaction that made this version, if any.
+    public var transaction: TransactionTag? {
+        guard self.has(Self.transactionFlag) else { return nil }
+        var reader = ByteReader(self.bytes, in: self.othersEnd..<self.bytes.count)
+        guard let tag = try? TransactionTag(from: &reader) else {
+            preconditionFailure("a validated record has a malformed transaction tag")
+        }
+        return tag
+    }
+
+    private var othersEnd: Int {
+        guard self.has(Self.othersFlag) else { return Self.headerSize }
+        return Self.headerSize + 1 + Int(self.bytes[Self.headerSize]) * Stamp.encodedSize
+    }
+
+    private var imageStart: Int {
+        self.othersEnd + (self.has(Self.transactionFlag) ? TransactionTag.encodedSize : 0)
+    }
+
+    private func has(_ flag: UInt8) -> Bool { self.bytes[0] & flag != 0 }
+
+    private func stamp(at offset: Int) -> Stamp {
+        let time = UInt64(littleEndian: self.load(at: offset))
+        return Stamp(time: time, region: RegionID(self.bytes[offset + 8]))
+    }
+
+    private func load<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Integer {
+        precondition(offset + MemoryLayout<Integer>.size <= self.bytes.count)
+        return self.bytes.withUnsafeBytes {
+            $0.loadUnaligned(fromByteOffset: offset, as: Integer.self)
+        }
+    }
 
     /// Nil for a version that no transaction made.
     public var origin: VersionOrigin? {
@@ -59,14 +104,8 @@ public struct ItemRecord: Equatable, Sendable {
         writer.u32(UInt32(size))
         if hasOthers { version.encodeOthers(into: &writer) }
         transaction?.encode(into: &writer)
-        self.transaction = transaction
-        self.imageStart = writer.bytes.count
         if let image { writer.raw(image) }
         self.bytes = writer.bytes
-        self.version = version
-        self.hash = hash
-        self.size = size
-        self.isTombstone = image == nil
     }
 
     /// The item of an encoded record and its size, without the rest; nil for a tombstone.
@@ -117,27 +156,33 @@ public struct ItemRecord: Equatable, Sendable {
     ///
     /// The image is trusted: it was validated when it came in and the store checks its blocks.
     public init(_ bytes: [UInt8]) throws(StoreError) {
-        do throws(DecodingError) {
-            var reader = ByteReader(bytes)
-            let flags = try reader.u8()
-            guard flags <= Self.flagsMax else { throw DecodingError(offset: 0) }
-            let stamp = try Stamp(from: &reader)
-            self.hash = try reader.u64()
-            self.size = Int(try reader.u32())
-            self.version =
-                flags & Self.othersFlag != 0
-                ? try VersionVector(stamp: stamp, othersFrom: &reader) : VersionVector(stamp)
-            self.transaction =
-                flags & Self.transactionFlag != 0 ? try TransactionTag(from: &reader) : nil
-            self.imageStart = reader.offset
-            self.isTombstone = flags & Self.tombstoneFlag != 0
-            guard reader.isAtEnd == self.isTombstone else {
-                throw DecodingError(offset: reader.offset)
+        self.bytes = bytes
+        guard let offset = self.malformedOffset else { return }
+        throw Self.laterFormat(bytes.first) ?? .corrupt("item record at byte \(offset)")
+    }
+
+    /// The offset of the first field that is truncated or invalid; nil for a valid record.
+    private var malformedOffset: Int? {
+        let count = self.bytes.count
+        guard count >= Self.headerSize, self.bytes[0] <= Self.flagsMax else { return 0 }
+        if self.has(Self.othersFlag) {
+            guard count > Self.headerSize, count >= self.othersEnd else { return Self.headerSize }
+            var previous = -1
+            for offset in stride(
+                from: Self.headerSize + 1,
+                to: self.othersEnd,
+                by: Stamp.encodedSize
+            ) {
+                // As ``VersionVector`` requires: ascending regions, without the record's own.
+                let region = self.stamp(at: offset).region
+                guard Int(region.rank) > previous, region != self.stamp.region else {
+                    return offset
+                }
+                previous = Int(region.rank)
             }
-            self.bytes = bytes
-        } catch {
-            throw Self.laterFormat(bytes.first) ?? .corrupt("item record at byte \(error.offset)")
         }
+        let start = self.imageStart
+        return (self.isTombstone ? count == start : count > start) ? nil : start
     }
 
     private static func laterFormat(_ flags: UInt8?) -> StoreError? {
