@@ -44,7 +44,8 @@ public struct BacklogMeter: Equatable, Sendable {
         let isFirst = self.backlogChanges == 0
         self.committed = totals
         if isFirst {
-            self.marks = [Mark(ordinal: totals.changes, at: instant)]
+            self.marks.clear()
+            self.marks.append(Mark(ordinal: totals.changes, at: instant))
             self.stride = 1
             return
         }

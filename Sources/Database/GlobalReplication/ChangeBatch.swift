@@ -114,6 +114,15 @@ public struct ChangeBatch: Equatable, Sendable {
         self.changes = changes
     }
 
+    /// The encoded batch, in a buffer that is usually allocated once.
+    public var encoded: [UInt8] {
+        var size = 96
+        for place in self.changes.indices { size += self.changes[place].size + 32 }
+        var writer = ByteWriter(reserving: size)
+        self.encode(into: &writer)
+        return writer.bytes
+    }
+
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.source.rank)
         writer.varint(self.epoch)
@@ -151,7 +160,10 @@ public struct ChangeBatch: Equatable, Sendable {
         }
         self.sentAt = Instant(nanoseconds: try reader.u64())
         self.changes = []
-        for _ in 0..<(try reader.count()) {
+        let count = try reader.count()
+        // A change takes over 16 bytes, which bounds the memory that a corrupt count can claim.
+        self.changes.reserveCapacity(min(count, reader.remaining / 16))
+        for _ in 0..<count {
             self.changes.append(try RemoteChange(from: &reader))
         }
     }

@@ -71,12 +71,19 @@ public struct InboundCursors: Equatable, Sendable {
         }
     }
 
+    /// The index of a stream in ``entries``, through which callers read it without a copy.
+    public func position(_ source: RegionID, _ epoch: UInt64) -> Int? {
+        self.entries.indices.first {
+            self.entries[$0].epoch == epoch && self.entries[$0].source == source
+        }
+    }
+
     public subscript(source: RegionID, epoch: UInt64) -> Entry? {
-        self.entries.first { $0.source == source && $0.epoch == epoch }
+        self.position(source, epoch).map { self.entries[$0] }
     }
 
     public func ordinal(source: RegionID, epoch: UInt64) -> UInt64 {
-        self[source, epoch]?.ordinal ?? 0
+        self.position(source, epoch).map { self.entries[$0].ordinal } ?? 0
     }
 
     /// Judges the batch of the changes `previous + 1 ... upTo`.
@@ -93,17 +100,14 @@ public struct InboundCursors: Equatable, Sendable {
 
     /// Records that a stream has been taken in so far; never moves backwards.
     public mutating func advance(to entry: Entry) {
-        let place = self.place(entry)
-        if place < self.entries.endIndex, self.entries[place].source == entry.source,
-            self.entries[place].epoch == entry.epoch
-        {
+        if let place = self.position(entry.source, entry.epoch) {
             self.entries[place].ordinal = max(self.entries[place].ordinal, entry.ordinal)
             if self.entries[place].ahead.highest <= entry.ordinal {
                 self.entries[place].ahead = KeyLevels()
             }
             return
         }
-        self.entries.insert(entry, at: place)
+        self.entries.insert(entry, at: self.place(entry))
         let own = self.entries.indices.filter { self.entries[$0].source == entry.source }
         guard own.count > Self.epochsMax else { return }
         let succeeded = own.filter { place in

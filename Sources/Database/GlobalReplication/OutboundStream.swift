@@ -90,6 +90,12 @@ public struct OutboundStream: Equatable, Sendable {
         )
     }
 
+    /// Notes the receiver's progress, and returns whether entries are unread or a timeout is due.
+    public mutating func poll(now: Instant, lastCommitted: UInt64) -> Bool {
+        self.noteMove(now: now)
+        return self.read.index < lastCommitted || self.timeoutAt.map { $0 <= now } == true
+    }
+
     /// The planned read met a change that has to wait.
     public mutating func hold(until instant: Instant) { self.heldUntil = instant }
 

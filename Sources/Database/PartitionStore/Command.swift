@@ -263,7 +263,8 @@ struct WriteCommand: Equatable, Sendable {
     }
 
     var encoded: [UInt8] {
-        var writer = ByteWriter(reserving: 64 + self.key.bytes.count + self.record.bytes.count)
+        let size = Self.size(self.key, self.record) + (self.stream?.former?.size ?? 0)
+        var writer = ByteWriter(reserving: 64 + size)
         writer.u8(self.kind.rawValue)
         writer.bool(self.isRemoval)
         self.totals.encode(into: &writer)
@@ -339,12 +340,18 @@ struct RemoteCommand: Equatable {
     }
 
     var encoded: [UInt8] {
-        let size = self.winners.reduce(64 + 9 * self.committedAt.count) {
-            $0 + 32 + $1.key.bytes.count + $1.record.bytes.count
+        var size = 96 + 8 * self.committedAt.count + 256 * self.conflicts.count
+        var (isIndexed, isStreamed) = (false, false)
+        // By index, because a loop over the elements would copy each of them.
+        for place in self.winners.indices {
+            size += 48 + self.winners[place].key.bytes.count
+            size += self.winners[place].record.bytes.count
+            if self.winners[place].index != nil { isIndexed = true }
+            guard let stream = self.winners[place].stream else { continue }
+            isStreamed = true
+            size += stream.former?.size ?? 0
         }
-        var writer = ByteWriter(reserving: size + 256 * self.conflicts.count)
-        let isIndexed = self.winners.contains { $0.index != nil }
-        let isStreamed = self.winners.contains { $0.stream != nil }
+        var writer = ByteWriter(reserving: size)
         let kind: Command.Kind =
             isStreamed ? .streamedRemoteBatch : isIndexed ? .indexedRemoteBatch : .remoteBatch
         writer.u8(kind.rawValue)
@@ -378,25 +385,29 @@ extension RemoteCommand {
         self.range = try KeyRange(from: &reader)
         self.ordinal = try reader.varint()
         self.winners = []
-        for _ in 0..<(try reader.count()) {
+        let winnerCount = try reader.count()
+        // A winner takes over 32 bytes, which bounds the memory that a corrupt count can claim.
+        self.winners.reserveCapacity(min(winnerCount, reader.remaining / 32))
+        for _ in 0..<winnerCount {
             let key = try reader.itemKey()
             let deltas = try Deltas(from: &reader)
             let record = try reader.record(try reader.block())
-            var winner = Winner(key: key, deltas: deltas, record: record)
-            if kind != .remoteBatch, try reader.bool() {
-                winner.index = try IndexPart(from: &reader)
-            }
-            if kind == .streamedRemoteBatch, try reader.bool() {
-                winner.stream = try StreamPart(from: &reader)
-            }
-            self.winners.append(winner)
+            let isIndexed = try kind != .remoteBatch ? reader.bool() : false
+            let index = isIndexed ? try IndexPart(from: &reader) : nil
+            let isStreamed = try kind == .streamedRemoteBatch ? reader.bool() : false
+            let stream = isStreamed ? try StreamPart(from: &reader) : nil
+            self.winners.append(
+                Winner(key: key, deltas: deltas, record: record, index: index, stream: stream)
+            )
         }
         self.conflicts = []
         for _ in 0..<(try reader.count()) {
             self.conflicts.append(try ConflictRecord(from: &reader))
         }
         self.committedAt = []
-        for _ in 0..<(try reader.count()) {
+        let changeCount = try reader.count()
+        self.committedAt.reserveCapacity(min(changeCount, reader.remaining / 8))
+        for _ in 0..<changeCount {
             self.committedAt.append(Instant(nanoseconds: try reader.u64()))
         }
         self.sentAt = Instant(nanoseconds: try reader.u64())

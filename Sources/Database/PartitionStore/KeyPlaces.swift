@@ -1,32 +1,38 @@
 import DataModel
 
-/// Where the last element with a key stands in a list that only grows.
+/// Finds the position of the last element with a given key in an append-only list.
 ///
-/// Most batches hold a change or two, for which making a dictionary costs more than all else that
-/// is done with them. So the first keys are looked through, and only a longer list gets one.
+/// Most batches hold one or two changes, for which a dictionary would cost more than the rest of
+/// their processing. One key needs no allocation, a few are scanned, and only more are hashed.
 struct KeyPlaces: Sendable {
     private static let scannedMax = 8
 
-    /// Of the first elements, in their order.
-    private var first: [ItemKey] = []
-    /// Of all, once there are more.
+    private var first: ItemKey?
+    /// The keys after the first, in order, up to `scannedMax` keys in all.
+    private var following: [ItemKey] = []
+    /// The positions of all keys, once there are more than `scannedMax`.
     private var places: [ItemKey: Int] = [:]
     private var count = 0
 
     subscript(key: ItemKey) -> Int? {
-        self.count <= Self.scannedMax ? self.first.lastIndex(of: key) : self.places[key]
+        guard let first else { return nil }
+        guard self.count <= Self.scannedMax else { return self.places[key] }
+        return self.following.lastIndex(of: key).map { $0 + 1 } ?? (first == key ? 0 : nil)
     }
 
-    /// The key of the next element.
+    /// Adds the key of the next element.
     mutating func append(_ key: ItemKey) {
-        if self.count < Self.scannedMax {
-            self.first.append(key)
-        } else {
-            if self.count == Self.scannedMax {
-                for (place, key) in self.first.enumerated() { self.places[key] = place }
-            }
-            self.places[key] = self.count
+        defer { self.count += 1 }
+        guard let first else { return self.first = key }
+        guard self.count >= Self.scannedMax else {
+            if self.count == 1 { self.following.reserveCapacity(Self.scannedMax - 1) }
+            return self.following.append(key)
         }
-        self.count += 1
+        if self.count == Self.scannedMax {
+            self.places.reserveCapacity(4 * Self.scannedMax)
+            self.places[first] = 0
+            for (place, key) in self.following.enumerated() { self.places[key] = place + 1 }
+        }
+        self.places[key] = self.count
     }
 }

@@ -38,8 +38,14 @@ struct Overlay<Key: Hashable & Sendable, Value: Equatable & Sendable>: Equatable
 
     /// Drops everything up to the index, which the store now shows.
     mutating func settle(through index: UInt64) {
+        guard let last = self.departures.last?.index else { return }
+        guard last > index else {
+            // Usually everything leaves, and then no key is hashed.
+            self.entries.removeAll(keepingCapacity: true)
+            return self.departures.clear()
+        }
         var count = 0
-        while count < self.departures.count, self.departures[count].index <= index {
+        while self.departures[count].index <= index {
             if let place = self.entries.index(forKey: self.departures[count].key),
                 self.entries.values[place].index == self.departures[count].index
             {
@@ -47,11 +53,7 @@ struct Overlay<Key: Hashable & Sendable, Value: Equatable & Sendable>: Equatable
             }
             count += 1
         }
-        if count == self.departures.count {
-            self.departures.clear()
-        } else if count > 0 {
-            self.departures.removeFirst(count)
-        }
+        if count > 0 { self.departures.removeFirst(count) }
     }
 
     /// What does not hold, in words.

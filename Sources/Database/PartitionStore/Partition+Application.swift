@@ -143,13 +143,17 @@ extension Partition {
     }
 
     private mutating func apply(_ batch: RemoteCommand, _ store: any Store) throws(StoreError) {
-        for winner in batch.winners {
-            try self.count(winner.deltas, winner.key)
-            self.newest = max(self.newest, winner.record.stamp)
-            store.put(.item, PartitionKeys.item(self.id, winner.key), winner.record.bytes)
-            if let part = winner.stream { self.noteStreamed(part, winner.key, winner.record) }
-            if let part = winner.index {
-                try self.applyIndexes(part, winner.key, winner.record, store)
+        // By index, because a loop over the elements would copy each of them.
+        for place in batch.winners.indices {
+            let key = batch.winners[place].key
+            try self.count(batch.winners[place].deltas, key)
+            self.newest = max(self.newest, batch.winners[place].record.stamp)
+            store.put(.item, PartitionKeys.item(self.id, key), batch.winners[place].record.bytes)
+            if let part = batch.winners[place].stream {
+                self.noteStreamed(part, key, batch.winners[place].record)
+            }
+            if let part = batch.winners[place].index {
+                try self.applyIndexes(part, key, batch.winners[place].record, store)
             }
         }
         for record in batch.conflicts { self.enter(record, store) }

@@ -15,7 +15,7 @@ extension Partition {
             self.persist(.outbound, store) { $0.list(self.outbound) { $1.encode(into: &$0) } }
         }
         if self.dirty.contains(.inbound) {
-            var writer = ByteWriter(reserving: 64)
+            var writer = ByteWriter(reserving: 8 + 40 * self.inbound.entries.count)
             self.inbound.encode(into: &writer)
             store.put(.meta, self.inboundKey, writer.bytes)
         }

@@ -92,20 +92,15 @@ extension Partition {
             unitsMax: unitsMax,
             clocks: clocks
         )
+        decision.reserve(batch.changes.count)
         guard try self.decide(batch, &decision, &clocks, store) else { return .malformed }
-        let changes = zip(decision.command.winners, decision.replaced).map {
-            Proposal.Change(key: $0.key, record: $0.record, replaced: $1)
-        }
-        let collections = decision.command.winners.compactMap {
-            Proposal.Collection($0.key, $0.index)
-        }
         return .proposal(
             Proposal(
                 payload: decision.command.encoded,
-                changes: changes,
+                changes: decision.changes,
                 inbound: decision.command.cursor,
                 streamedAt: decision.command.winners.last?.stream?.at,
-                collections: collections
+                collections: decision.resized
             ),
             decision.counts
         )
@@ -128,14 +123,16 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.copiesItems ? nil : self.pending.inbound[batch.source, batch.epoch]
+            batch.copiesItems ? nil : self.pending.inbound.position(batch.source, batch.epoch)
         for (place, change) in batch.changes.enumerated() {
             guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
                 return false
             }
             // Another partition here takes it.
             guard self.range.contains(change.key) else { continue }
-            guard decided?.includes(change.ordinal, of: change.key) != true else {
+            if let decided,
+                self.pending.inbound.entries[decided].includes(change.ordinal, of: change.key)
+            {
                 decision.counts.superseded += 1
                 continue
             }
@@ -146,7 +143,7 @@ extension Partition {
             clocks.hybrid.observe(change.version.stamp)
             if change.committedAt > .zero {
                 decision.command.committedAt.append(change.committedAt)
-                decision.command.transactions += change.covered
+                if !change.covered.isEmpty { decision.command.transactions += change.covered }
                 if let transaction = change.transaction {
                     decision.command.transactions.append(transaction)
                 }
@@ -268,8 +265,10 @@ private struct RemoteDecision {
     private(set) var collections: [[UInt8]: UInt64] = [:]
     /// Of the winners, by their keys.
     private var places = KeyPlaces()
-    /// The encoded version that each winner replaces.
-    private(set) var replaced: [[UInt8]?] = []
+    /// The overlay's change for each winner, with the version that it replaces.
+    private(set) var changes: [Proposal.Change] = []
+    /// The collection size after each winner that has one.
+    private(set) var resized: [Proposal.Collection] = []
 
     init(command: RemoteCommand, isBackfill: Bool, unitsMax: Int, clocks: Clocks) {
         self.unitsLeft = unitsMax
@@ -285,6 +284,16 @@ private struct RemoteDecision {
     private static let bytesMax = 4 << 20
 
     var isFull: Bool { self.bytes > Self.bytesMax || self.unitsLeft <= 0 }
+
+    /// Allocates once for a batch of `count` changes.
+    mutating func reserve(_ count: Int) {
+        guard count > 1 else { return }
+        let count = min(count, 1_024)
+        self.command.winners.reserveCapacity(count)
+        self.command.committedAt.reserveCapacity(count)
+        self.counts.costs.reserveCapacity(count)
+        self.changes.reserveCapacity(count)
+    }
 
     mutating func charge(_ cost: RemoteCost) {
         guard !self.isBackfill else { return }
@@ -309,11 +318,14 @@ private struct RemoteDecision {
         _ streamed: StreamPart?
     ) {
         self.places.append(key)
-        self.replaced.append(old?.bytes)
+        self.changes.append(.init(key: key, record: record, replaced: old?.bytes))
         self.bytes += key.bytes.count + record.imageSize
         self.bytes += part?.former?.bytes.count ?? 0
         self.bytes += streamed?.former?.size ?? 0
-        if let bytes = part?.collection { self.collections[key.partitionPrefix] = bytes }
+        if let collection = Proposal.Collection(key, part) {
+            self.collections[collection.prefix] = collection.bytes
+            self.resized.append(collection)
+        }
         self.command.winners.append(
             .init(
                 key: key,

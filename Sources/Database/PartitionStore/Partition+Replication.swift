@@ -120,20 +120,17 @@ public struct ChangeCollector: Sendable {
         verdict: ((RemoteChange) -> Verdict)? = nil
     ) throws(StoreError) {
         precondition(index == self.cursor.index + 1, "entries are read in order")
-        let changes = try payload.map { (payload) throws(StoreError) in
-            try CommittedChange.all(in: payload)
-        }
-        if let verdict, changes?.contains(where: { verdict($0.change) == .hold }) == true {
+        let changes = try CommittedChange.all(in: payload ?? [])
+        guard !changes.isEmpty else { return self.cursor.index = index }
+        if let verdict, changes.contains(where: { verdict($0.change) == .hold }) {
             self.isBlocked = true
             return
         }
-        if let pace, let first = changes?.first,
-            let release = pace.delay(ofChangeAt: first.change.committedAt)
-        {
+        if let pace, let release = pace.delay(ofChangeAt: changes[0].change.committedAt) {
             self.heldUntil = release
             return
         }
-        for committed in changes ?? [] {
+        for committed in changes {
             guard committed.totals.changes == self.cursor.totals.changes + 1 else {
                 throw .corrupt(
                     "change \(committed.totals.changes) after \(self.cursor.totals.changes)"
@@ -145,8 +142,7 @@ public struct ChangeCollector: Sendable {
         self.cursor.index = index
     }
 
-    private mutating func append(_ change: RemoteChange) {
-        var change = change
+    private mutating func append(_ change: consuming RemoteChange) {
         let key = ItemKey(trusted: change.key)
         if let place = self.places[key], let former = self.changes[place] {
             self.bytes -= former.size
@@ -154,8 +150,8 @@ public struct ChangeCollector: Sendable {
             change.covered = former.covered + (former.transaction.map { [$0] } ?? [])
         }
         self.places.append(key)
-        self.changes.append(change)
         self.bytes += change.size
+        self.changes.append(change)
     }
 
     /// The batch, or nil when there was no change.
@@ -163,12 +159,15 @@ public struct ChangeCollector: Sendable {
         -> ChangeBatch?
     {
         guard !self.isEmpty else { return nil }
+        var changes: [RemoteChange] = []
+        changes.reserveCapacity(self.changes.count)
+        for case let change? in self.changes { changes.append(change) }
         return ChangeBatch(
             source: source,
             epoch: epoch.number,
             range: range,
             extent: .following(previous: self.previous, upTo: self.cursor.totals.changes),
-            changes: self.changes.compactMap { $0 }
+            changes: changes
         )
     }
 }

@@ -53,15 +53,11 @@ public enum PartitionKeys {
     }
 
     public static func item(_ partition: PartitionID, _ key: [UInt8]) -> [UInt8] {
-        // Written where it stays: an array that grows to its size costs twice as much.
-        [UInt8](unsafeUninitializedCapacity: 8 + key.count) { bytes, count in
-            let raw = UnsafeMutableRawBufferPointer(bytes)
-            raw.storeBytes(of: partition.number.bigEndian, as: UInt64.self)
-            key.withUnsafeBytes {
-                UnsafeMutableRawBufferPointer(rebasing: raw[8...]).copyMemory(from: $0)
-            }
-            count = bytes.count
-        }
+        // `Array(unsafeUninitializedCapacity:)` is slower: it calls unspecialized runtime code.
+        var writer = ByteWriter(reserving: 8 + key.count)
+        writer.u64(partition.number.byteSwapped)
+        writer.raw(key)
+        return writer.bytes
     }
 
     /// Where the size of an item collection stands: entries of local indexes begin with 1 and more.
@@ -74,12 +70,10 @@ public enum PartitionKeys {
     }
 
     static func meta(_ partition: PartitionID, _ kind: Kind, _ offset: Int = 0) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: 9) { bytes, count in
-            UnsafeMutableRawBufferPointer(bytes)
-                .storeBytes(of: partition.number.bigEndian, as: UInt64.self)
-            bytes[8] = kind.rawValue + UInt8(offset)
-            count = 9
-        }
+        var writer = ByteWriter(reserving: 9)
+        writer.u64(partition.number.byteSwapped)
+        writer.u8(kind.rawValue + UInt8(offset))
+        return writer.bytes
     }
 
     /// The item key inside a stored key.

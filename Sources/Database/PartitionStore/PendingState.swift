@@ -62,7 +62,10 @@ public struct PendingState: Sendable {
 
     /// Advances by a proposal that was appended to the log at `index`.
     mutating func record(_ proposal: Proposal, at index: UInt64, streamedBytes: UInt64) {
-        for change in proposal.changes { self.items.insert(change.key, change.record, at: index) }
+        for place in proposal.changes.indices {
+            let key = proposal.changes[place].key
+            self.items.insert(key, proposal.changes[place].record, at: index)
+        }
         if let totals = proposal.totals { self.totals = totals }
         if proposal.keepsTombstones { self.keepsTombstones = true }
         if let moved = proposal.inbound { self.inbound.advance(to: moved) }

@@ -26,6 +26,14 @@ struct RemoteTests {
         #expect(batch.epoch == 50 && batch.source == RegionID(1))
     }
 
+    @Test("changes are coalesced in short and long batches alike", arguments: [1, 3, 8, 12])
+    func coalescing(keys: Int) throws {
+        var rig = Rig(region: 1, id: 50)
+        for step in 0..<2 * keys { try rig.run(Rig.put("a", step % keys, step)) }
+        let batch = try #require(try rig.batch(after: Self.start))
+        #expect(batch.changes.map { Int($0.ordinal) } == Array(keys + 1...2 * keys))
+    }
+
     @Test("a batch is cut at its limit and continues behind it; other entries are passed")
     func cutting() throws {
         var rig = try Self.source()

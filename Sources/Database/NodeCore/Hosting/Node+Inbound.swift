@@ -236,10 +236,8 @@ extension ReplicationBatch {
     fileprivate func share(_ keys: KeyRange, of batch: ChangeBatch) -> ReplicationBatch {
         var own = batch
         own.changes.removeAll { $0.key.count >= ItemKey.bytesMin && !keys.contains($0.key) }
-        var writer = ByteWriter(reserving: 256)
-        own.encode(into: &writer)
         var share = self
-        (share.keys, share.batch) = (keys, writer.bytes)
+        (share.keys, share.batch) = (keys, own.encoded)
         return share
     }
 }
