@@ -78,7 +78,7 @@ struct GroupLog {
 /// The logs of all groups, in the order in which they came.
 struct GroupLogs {
     private(set) var all: [GroupLog] = []
-    private var places: [UInt64: Int] = [:]
+    private var places = NumberIndex()
     /// Records of one group often follow each other.
     private var latest: (id: PartitionID, place: Int)?
 
@@ -107,7 +107,8 @@ struct GroupLogs {
 
     /// Forgets a group; the last one takes its place.
     mutating func remove(_ id: PartitionID) {
-        guard let place = self.places.removeValue(forKey: id.number) else { return }
+        guard let place = self.places[id.number] else { return }
+        self.places[id.number] = nil
         self.latest = nil
         let last = self.all.removeLast()
         guard place < self.all.count else { return }

@@ -124,7 +124,7 @@ struct RecordBuffer {
     ) {
         let start = self.bytes.count
         self.bytes.append(contentsOf: Self.blankHead)
-        self.bytes.append(contentsOf: payload)
+        if !payload.isEmpty { self.bytes.append(contentsOf: payload) }
         let checksum = self.bytes.withUnsafeMutableBytes { raw in
             func store<Value: FixedWidthInteger>(_ value: Value, _ offset: Int) {
                 raw.storeBytes(of: value.littleEndian, toByteOffset: start + offset, as: Value.self)

@@ -16,14 +16,16 @@ extension GroupReplica {
             if incoming.from != peer { self.abandonInstalling(&turn) }
             return false
         }
-        // A replica that was just given a snapshot follows, in effect, whom it followed before: the
-        // leader still counts on it.
-        let leader =
-            self.raft.leader ?? (self.followedTerm == self.raft.term ? self.followed : nil)
-        // The promise keeps others from power, not the node that it was given to.
-        let leaseHeld =
-            leader != self.raft.id && leader?.node != peer.node
-            && turn.peers.liveness.isPromised(to: leader?.node, now: turn.now)
+        var leaseHeld = false
+        if case .requestVote = message {
+            // A replica that has just installed a snapshot still follows its former leader.
+            let leader =
+                self.raft.leader ?? (self.followedTerm == self.raft.term ? self.followed : nil)
+            // The lease blocks other candidates, but not the node that holds it.
+            leaseHeld =
+                leader != self.raft.id && leader?.node != peer.node
+                && turn.peers.liveness.isPromised(to: leader?.node, now: turn.now)
+        }
         var effects = turn.takeScratch()
         self.raft.message(
             from: peer,

@@ -40,10 +40,14 @@ public class GroupReplica {
 
     /// The place among the node's groups.
     @exclusivity(unchecked) public internal(set) final var slot = 0
-    /// False once the node has dropped the replica.
-    @exclusivity(unchecked) public internal(set) final var isHosted = false
+    @exclusivity(unchecked) final var isInTable = false
     @exclusivity(unchecked) final var isDirty = false
     @exclusivity(unchecked) final var isRestless = false
+
+    /// False once the node has dropped the replica.
+    ///
+    /// Not inlined, because other modules would check exclusive access at run time.
+    @inline(never) public final var isHosted: Bool { self.isInTable }
 
     /// Restores a replica from its stored state; `restored` is `.fresh` for a new group.
     public init(

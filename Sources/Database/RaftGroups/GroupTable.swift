@@ -6,23 +6,23 @@ public struct GroupTable {
     public private(set) var slots: [GroupReplica?] = []
     /// The same slots, with nil for every replica that is not a partition's.
     public private(set) var partitions: [PartitionReplica?] = []
-    private var slotByGroup: [PartitionID: Int] = [:]
+    private var slotByGroup = NumberIndex()
     private var freeSlots = 0
 
     public init() {}
 
     public subscript(id: PartitionID) -> GroupReplica? {
-        self.slotByGroup[id].flatMap { self.slots[$0] }
+        self.slotByGroup[id.number].flatMap { self.slots[$0] }
     }
 
     public subscript(partition id: PartitionID) -> PartitionReplica? {
-        self.slotByGroup[id].flatMap { self.partitions[$0] }
+        self.slotByGroup[id.number].flatMap { self.partitions[$0] }
     }
 
     public var catalog: CatalogReplica? { self[.catalog] as? CatalogReplica }
 
     public mutating func insert(_ group: GroupReplica, _ turn: inout Turn) {
-        precondition(self.slotByGroup[group.id] == nil, "a group has one replica on a node")
+        precondition(self.slotByGroup[group.id.number] == nil, "a group has one replica on a node")
         let slot: Int
         if self.freeSlots > 0, let free = self.slots.firstIndex(where: { $0 == nil }) {
             slot = free
@@ -34,20 +34,21 @@ public struct GroupTable {
             self.partitions.append(nil)
         }
         self.partitions[slot] = group as? PartitionReplica
-        self.slotByGroup[group.id] = slot
+        self.slotByGroup[group.id.number] = slot
         group.slot = slot
-        group.isHosted = true
+        group.isInTable = true
         turn.schedule.markDirty(group)
     }
 
     /// - Returns: the replica, which does nothing any more.
     @discardableResult public mutating func remove(_ id: PartitionID) -> GroupReplica? {
-        guard let slot = self.slotByGroup.removeValue(forKey: id), let group = self.slots[slot]
+        guard let slot = self.slotByGroup[id.number], let group = self.slots[slot]
         else { return nil }
+        self.slotByGroup[id.number] = nil
         self.slots[slot] = nil
         self.partitions[slot] = nil
         self.freeSlots += 1
-        group.isHosted = false
+        group.isInTable = false
         return group
     }
 
@@ -58,7 +59,7 @@ public struct GroupTable {
         broken.expect(self.freeSlots == self.slots.count - used, "\(self.freeSlots) free slots")
         for (slot, group) in self.slots.enumerated() {
             guard let group else { continue }
-            let isFound = self.slotByGroup[group.id] == slot && group.slot == slot
+            let isFound = self.slotByGroup[group.id.number] == slot && group.slot == slot
             broken.expect(isFound, "group \(group.id.number) is not found")
         }
         return broken.list

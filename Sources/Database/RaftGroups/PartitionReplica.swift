@@ -80,6 +80,13 @@ public final class PartitionReplica: GroupReplica {
             || self.feed.archive != nil
     }
 
+    /// Whether child partitions, a voter or followers may read the log; false on most replicas.
+    ///
+    /// Not inlined, because other modules would check exclusive access at run time.
+    @inline(never) public var hasReaders: Bool {
+        self.isInSuccession || self.hasFollowers || self.sharesLog
+    }
+
     // MARK: The state machine
 
     override func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {

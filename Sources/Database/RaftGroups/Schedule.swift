@@ -32,6 +32,7 @@ public struct Schedule {
     /// The next replica to flush; nil ends the turn.
     public mutating func next() -> GroupReplica? {
         guard self.flushedCount < self.dirty.count else {
+            if self.dirty.isEmpty, self.flushed.isEmpty { return nil }
             swap(&self.flushed, &self.dirty)
             self.dirty.clear()
             self.flushedCount = 0

@@ -119,7 +119,9 @@ public struct Turn {
     public mutating func takeSwept() -> [SweepRecord] { exchange(&self.swept, with: []) }
 }
 
-/// What a replica wants of its node.
+/// An action that a replica requests from its node.
+///
+/// Large cases are boxed, because every output is moved several times.
 public enum GroupOutput {
     /// To the same group's replica on another node.
     case send(RaftMessage, to: ReplicaID)
@@ -137,13 +139,13 @@ public enum GroupOutput {
     /// A peer lacks what the log no longer holds.
     case snapshotNeeded(to: ReplicaID)
     /// Changes for another region.
-    case ship(Shipment, PartitionReplica)
+    indirect case ship(Shipment, PartitionReplica)
     /// For the voter of a strong table's partition in another region.
     indirect case vote(QuorumMessage, to: NodeID, PartitionReplica)
     /// What was submitted to the shared log is not applied here.
     case rejected(Ticket, Rejection)
     /// Part of a batch for another partition of the region.
-    case feed(FeedOrigin, FeedBatch, PartitionID, PartitionReplica)
+    indirect case feed(FeedOrigin, FeedBatch, PartitionID, PartitionReplica)
     /// A block for the vault.
     indirect case archive(ArchiveWrite)
     /// The partition has come a step further with its heirs.

@@ -100,7 +100,9 @@ extension Node {
         defer { group.checkLog(&self.turn) }
         guard group.flush(&self.turn) else { return }
         self.carryOut(group)
-        if group.isHosted, let group = group as? PartitionReplica { self.feedReaders(of: group) }
+        if let group = group as? PartitionReplica, group.hasReaders, group.isHosted {
+            self.feedReaders(of: group)
+        }
         if group.isHosted { group.endFlush(&self.turn) }
     }
 

@@ -51,7 +51,8 @@ struct ChangeFeed {
     /// Reads committed entries from an index on, until `take` has enough.
     ///
     /// From memory or, when they are older, from the store. Entries of consensus' own have no
-    /// payload.
+    /// payload. Inlined, because a call would copy the whole feed.
+    @inline(__always)
     func read(
         from index: UInt64,
         through last: LogIndex,
@@ -59,15 +60,7 @@ struct ChangeFeed {
         _ log: StoredLog,
         _ take: (UInt64, [UInt8]?) throws(StoreError) -> Bool
     ) throws(StoreError) {
-        if let recent = self.recent.entries(from: index) {
-            for entry in recent {
-                guard try take(entry.index, entry.payload) else { return }
-            }
-            return
-        }
-        for entry in log.entries(LogIndex(index), through: last, bytesMax: bytesMax) ?? [] {
-            guard try take(entry.index.value, entry.command) else { return }
-        }
+        try self.recent.read(from: index, through: last, bytesMax: bytesMax, log, take)
     }
 
     /// Whether an index has all that was there before it, and every change up to a log entry.
@@ -123,6 +116,26 @@ struct ChangeFeed {
         }
         if let next { broken.expect(next == applied + 1, "recent changes end before \(applied)") }
         return broken.list
+    }
+}
+
+extension RecentChanges {
+    fileprivate func read(
+        from index: UInt64,
+        through last: LogIndex,
+        bytesMax: Int,
+        _ log: StoredLog,
+        _ take: (UInt64, [UInt8]?) throws(StoreError) -> Bool
+    ) throws(StoreError) {
+        if let recent = self.entries(from: index) {
+            for entry in recent {
+                guard try take(entry.index, entry.payload) else { return }
+            }
+            return
+        }
+        for entry in log.entries(LogIndex(index), through: last, bytesMax: bytesMax) ?? [] {
+            guard try take(entry.index.value, entry.command) else { return }
+        }
     }
 }
 

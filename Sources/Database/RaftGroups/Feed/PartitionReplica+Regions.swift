@@ -124,12 +124,16 @@ extension PartitionReplica {
     /// Ships what other regions lack, as far as their windows allow.
     public func feedRegions(_ turn: inout Turn) {
         guard self.serves else { return }
+        let applied = self.raft.appliedIndex.value
+        var shared: OutboundBatch?
         for place in self.feed.regions.indices {
-            if self.feed.regions[place].backfill != nil { self.sendBackfill(place, &turn) }
-            self.sendChanges(place, &turn)
-            if self.feed.regions[place].early.isActive { self.sendEarly(place, &turn) }
-            turn.regionWindow.count(&self.feed.regions[place])
-            self.settleBacklog(place)
+            if self.feed.regions[place].poll(applied: applied, now: turn.now) {
+                if self.feed.regions[place].backfill != nil { self.sendBackfill(place, &turn) }
+                self.sendChanges(place, &shared, &turn)
+                if self.feed.regions[place].early.isActive { self.sendEarly(place, &turn) }
+            }
+            let now = turn.now
+            guard self.feed.regions[place].settle(&turn.regionWindow, now: now) else { continue }
             self.recordCursor(place, &turn)
             if self.feed.regions[place].early.isUnrecorded,
                 turn.now.since(self.feed.regions[place].early.recordedAt) >= GroupTiming.earlyRecord
@@ -140,18 +144,8 @@ extension PartitionReplica {
         self.feed.trim()
     }
 
-    /// The backlog follows the stream, whatever moved that: an answer, a gap, a backfill, or what
-    /// turned out to be there already.
-    private func settleBacklog(_ place: Int) {
-        guard self.feed.regions[place].backfill == nil else { return }
-        let totals = self.feed.regions[place].stream.acknowledged.totals
-        self.feed.regions[place].backlog.acknowledged(totals)
-        if self.feed.regions[place].early.delivered.remove(through: totals) {
-            self.feed.regions[place].early.isUnrecorded = true
-        }
-    }
-
-    private func sendChanges(_ place: Int, _ turn: inout Turn) {
+    /// Sends a region the entries after its cursor; `shared` is a batch that regions may reuse.
+    private func sendChanges(_ place: Int, _ shared: inout OutboundBatch?, _ turn: inout Turn) {
         guard self.feed.regions[place].backfill == nil else { return }
         if self.feed.regions[place].stream.timeout(now: turn.now) { self.tryAnother(place, &turn) }
         let applied = self.raft.appliedIndex
@@ -160,7 +154,6 @@ extension PartitionReplica {
             guard !self.feed.regions[place].isBlocked else { return }
             verdict = { self.feed.regions[place].verdict(on: $0, self.partition.descriptor.schema) }
         }
-        // Most turns bring nothing new: then nothing more is looked at.
         while self.feed.regions[place].stream.read.index < applied.value,
             let plan = self.feed.regions[place].stream.batchToSend(
                 now: turn.now,
@@ -171,32 +164,52 @@ extension PartitionReplica {
             guard let node = self.node(for: place, &turn), self.hasRoom(place, &turn) else {
                 return
             }
-            var collector = ChangeCollector(
-                after: self.feed.regions[place].stream.read,
-                bytesMax: plan.bytesMax,
-                pace: self.pace(to: self.feed.regions[place].region, turn)
-            )
-            do throws(StoreError) {
-                try self.feed.read(
-                    from: plan.from,
-                    through: applied,
-                    bytesMax: plan.bytesMax,
-                    self.stored.log
-                ) { (index, payload) throws(StoreError) in
-                    try collector.take(payload, at: index, verdict: verdict)
-                    return !collector.isDone
-                }
-            } catch {
-                turn.failure = error
-                return
+            let pace = self.pace(to: self.feed.regions[place].region, turn)
+            let isShareable = verdict == nil && pace == nil && self.feed.recent.reaches(plan.from)
+            let start = self.feed.regions[place].stream.read
+            let batch: OutboundBatch
+            if isShareable, let shared, shared.plan == plan, shared.start == start {
+                batch = shared
+            } else {
+                guard let read = self.read(plan, after: start, pace, verdict, &turn) else { return }
+                batch = read
+                if isShareable { shared = read }
             }
-            if collector.isBlocked {
-                self.feed.regions[place].early.blockedAt = collector.cursor.index + 1
-            }
-            guard self.send(collector, plan, place, to: node, &turn), !collector.isBlocked else {
-                return
-            }
+            if batch.isBlocked { self.feed.regions[place].early.blockedAt = batch.cursor.index + 1 }
+            guard self.send(batch, place, to: node, &turn), !batch.isBlocked else { return }
         }
+    }
+
+    /// Reads and encodes the planned changes; returns nil and fails the turn if the log is corrupt.
+    private func read(
+        _ plan: OutboundStream.Plan,
+        after start: ReplicationCursor,
+        _ pace: ChangeCollector.Pace?,
+        _ verdict: ((RemoteChange) -> ChangeCollector.Verdict)?,
+        _ turn: inout Turn
+    ) -> OutboundBatch? {
+        var collector = ChangeCollector(after: start, bytesMax: plan.bytesMax, pace: pace)
+        do throws(StoreError) {
+            try self.feed.read(
+                from: plan.from,
+                through: self.raft.appliedIndex,
+                bytesMax: plan.bytesMax,
+                self.stored.log
+            ) { (index, payload) throws(StoreError) in
+                try collector.take(payload, at: index, verdict: verdict)
+                return !collector.isDone
+            }
+        } catch {
+            turn.failure = error
+            return nil
+        }
+        var batch = collector.batch(
+            source: turn.settings.region,
+            epoch: self.id,
+            range: self.partition.range
+        )
+        batch?.sentAt = turn.now
+        return OutboundBatch(plan, after: start, collector, batch)
     }
 
     /// Whether the node's other partitions leave room for a batch.
@@ -209,20 +222,13 @@ extension PartitionReplica {
     }
 
     /// - Returns: whether the stream may go on at once.
-    private func send(
-        _ collector: ChangeCollector,
-        _ plan: OutboundStream.Plan,
-        _ place: Int,
-        to node: NodeID,
-        _ turn: inout Turn
-    ) -> Bool {
-        if let instant = collector.heldUntil {
-            self.feed.regions[place].stream.hold(until: instant)
-        }
-        let cursor = collector.cursor
-        guard cursor.index >= plan.from else {
-            if collector.heldUntil != nil || collector.isBlocked { return false }
-            if plan.from <= self.logEnds.base.index.value,
+    private func send(_ batch: OutboundBatch, _ place: Int, to node: NodeID, _ turn: inout Turn)
+        -> Bool
+    {
+        if let instant = batch.heldUntil { self.feed.regions[place].stream.hold(until: instant) }
+        guard batch.cursor.index >= batch.plan.from else {
+            if batch.heldUntil != nil || batch.isBlocked { return false }
+            if batch.plan.from <= self.logEnds.base.index.value,
                 turn.settings.bug != .logDroppedBeforeCursor
             {
                 // The log does not reach back so far: the region is given everything.
@@ -231,29 +237,20 @@ extension PartitionReplica {
             // Else the store does not show the turn's own entries; the next turn goes on.
             return false
         }
-        let batch = collector.batch(
-            source: turn.settings.region,
-            epoch: self.id,
-            range: self.partition.range
-        )
-        guard var batch else {
-            self.feed.regions[place].stream.skipped(upTo: cursor.index)
+        guard var encoded = batch.encoded else {
+            self.feed.regions[place].stream.skipped(upTo: batch.cursor.index)
             return true
         }
-        if let oldest = batch.changes.first {
-            self.feed.regions[place].backlog.found(
-                ordinal: oldest.ordinal,
-                committedAt: oldest.committedAt
-            )
+        if let (ordinal, committedAt) = batch.oldest {
+            self.feed.regions[place].backlog.found(ordinal: ordinal, committedAt: committedAt)
         }
-        batch.sentAt = turn.now
-        if self.feed.regions[place].stream.takeSkip() { batch.changes = [] }
+        if self.feed.regions[place].stream.takeSkip() { encoded = batch.withoutChanges }
         let isNeeded = self.feed.regions[place].stream.willSend(
-            upTo: cursor,
-            bytes: collector.bytes,
+            upTo: batch.cursor,
+            bytes: batch.bytes,
             now: turn.now
         )
-        if isNeeded { self.ship(batch, place, to: node, chunk: 0, &turn) }
+        if isNeeded { self.ship(encoded, self.partition.range, place, to: node, chunk: 0, &turn) }
         return true
     }
 
@@ -264,14 +261,24 @@ extension PartitionReplica {
         chunk: UInt64,
         _ turn: inout Turn
     ) {
-        var writer = ByteWriter(reserving: 256)
-        batch.encode(into: &writer)
+        self.ship(batch.encoded, batch.range, place, to: node, chunk: chunk, &turn)
+    }
+
+    private func ship(
+        _ batch: [UInt8],
+        _ range: KeyRange,
+        _ place: Int,
+        to node: NodeID,
+        chunk: UInt64,
+        _ turn: inout Turn
+    ) {
+        let joined = self.feed.regions[place].joined
         let shipment = Shipment(
-            joined: self.feed.regions[place].joined,
-            range: batch.range,
+            joined: joined,
+            range: range,
             node: node,
             chunk: chunk,
-            batch: writer.bytes
+            batch: batch
         )
         turn.ask(.ship(shipment, self))
     }

@@ -22,8 +22,13 @@ struct RecentChanges {
 
     /// The entries from an index on; nil when they reach not so far back.
     func entries(from index: UInt64) -> ArraySlice<RecentEntry>? {
-        guard let first = self.entries.first, first.index <= index else { return nil }
-        return self.entries.dropFirst(Int(clamping: index - first.index))
+        guard self.reaches(index) else { return nil }
+        return self.entries.dropFirst(Int(clamping: index - self.entries[0].index))
+    }
+
+    /// Whether the entries from an index on are in memory.
+    func reaches(_ index: UInt64) -> Bool {
+        !self.entries.isEmpty && self.entries[0].index <= index
     }
 
     mutating func append(_ entry: RecentEntry) {

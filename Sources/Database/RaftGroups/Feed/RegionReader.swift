@@ -31,6 +31,22 @@ struct RegionReader {
         return min(ordinal, all)
     }
 
+    /// Returns whether the reader may have something to send; in most turns it has not.
+    mutating func poll(applied: UInt64, now: Instant) -> Bool {
+        self.backfill != nil || self.early.isActive
+            || self.stream.poll(now: now, lastCommitted: applied)
+    }
+
+    /// Updates the window and the backlog from the stream, and returns whether a record may be due.
+    mutating func settle(_ window: inout RegionWindow, now: Instant) -> Bool {
+        window.count(&self)
+        guard self.backfill == nil else { return self.early.isUnrecorded }
+        let totals = self.stream.acknowledged.totals
+        self.backlog.acknowledged(totals)
+        if self.early.delivered.remove(through: totals) { self.early.isUnrecorded = true }
+        return self.early.isUnrecorded || self.stream.cursorToRecord(now: now) != nil
+    }
+
     /// Whether it stands for this membership of its region.
     func isOf(_ member: Readership.Region) -> Bool { self.isOf(member.region, member.joined) }
 

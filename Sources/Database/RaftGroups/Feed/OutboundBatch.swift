@@ -1,0 +1,57 @@
+import GlobalReplication
+import PartitionStore
+import Primitives
+
+/// The result of one read of the log for another region, encoded and ready to send.
+///
+/// Regions that are caught up read the same entries in the same turn, so they share one result.
+final class OutboundBatch {
+    /// The read that produced the batch.
+    let plan: OutboundStream.Plan
+    /// The position that the read started from.
+    let start: ReplicationCursor
+    /// The position after the last entry that was read.
+    let cursor: ReplicationCursor
+    /// The size that the changes count against the send window.
+    let bytes: Int
+    /// When the next change may be sent, if a replication delay ended the read.
+    let heldUntil: Instant?
+    /// Whether a paused change ended the read.
+    let isBlocked: Bool
+    /// The first change of the batch, for the backlog meter.
+    let oldest: (ordinal: UInt64, committedAt: Instant)?
+    /// The encoded ``ChangeBatch``; nil if the entries had no local change.
+    let encoded: [UInt8]?
+
+    init(
+        _ plan: OutboundStream.Plan,
+        after start: ReplicationCursor,
+        _ collector: ChangeCollector,
+        _ batch: ChangeBatch?
+    ) {
+        self.start = start
+        self.plan = plan
+        self.cursor = collector.cursor
+        self.bytes = collector.bytes
+        self.heldUntil = collector.heldUntil
+        self.isBlocked = collector.isBlocked
+        guard let batch else {
+            self.encoded = nil
+            self.oldest = nil
+            return
+        }
+        self.encoded = batch.encoded
+        self.oldest =
+            batch.changes.isEmpty ? nil : (batch.changes[0].ordinal, batch.changes[0].committedAt)
+    }
+
+    /// The encoded batch with its changes removed, for ``Bug/replicatorSkips``.
+    var withoutChanges: [UInt8] {
+        var reader = ByteReader(self.encoded ?? [])
+        guard var batch = try? ChangeBatch(from: &reader) else {
+            preconditionFailure("a batch that was just encoded cannot be decoded")
+        }
+        batch.changes = []
+        return batch.encoded
+    }
+}
