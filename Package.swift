@@ -15,35 +15,30 @@ let strict: [SwiftSetting] = [
 let settings =
     strict + [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
 
-/// For what no request passes: optimised for size, it is built in half the time.
+/// For code that no request passes: optimizing for size halves its build time.
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
-    "AWSProtocols", "CloudWatchService", "FISService", "AutoScalingService", "BackupService",
-    "Pricing", "Topology",
-    "Dashboard", "DaxControl", "KMSService", "Audit", "SecurityCommands", "DeployManifests",
-    "CommandKit",
-    "ObjectStore", "SnapshotCommands", "TopUI", "SQLShell", "DataCommands", "SimCommands",
-    "Experiments", "Replays",
-    "YAML", "ControlServer", "ClusterProcesses", "Telemetry", "Faults", "FaultModel", "Timeline",
-    "AWSServiceHosts", "ControlAPI", "UserText",
+    "AWSProtocols", "Audit", "CloudWatchService", "ClusterProcesses", "CommandKit", "ControlServer",
+    "Dashboard", "DataCommands", "Experiments", "ObjectStore", "Replays", "Telemetry", "Timeline",
+    "Topology", "UserText", "YAML",
 ]
 
-/// For what does little work each time: without Swift's own optimiser it is built in a third of
-/// the time again.
+/// For code that does little work per call: skipping Swift's optimizer more than halves the rest.
 ///
-/// Not `-Onone`: of the helpers that every module emits the linker keeps the first, also for the
-/// data path, so LLVM must still optimise them.
+/// Not `-Onone`: the linker keeps the first copy of the helpers that every module emits, also for
+/// the data path, so LLVM must still optimize them.
 let plain =
     compact + [
         .unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))
     ]
 
 let cold: Set = [
-    "FISService", "BackupService", "Pricing", "DaxControl", "SnapshotCommands", "TopUI", "SQLShell",
-    "SecurityCommands", "KMSService", "Agent", "DeployManifests", "ClusterCommands",
-    "TableTemplates", "Demos",
-    "Explore", "Migration", "ClusterFiles", "ClusterReports", "Supervisor",
+    "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "ClusterCommands",
+    "ClusterFiles", "ClusterReports", "ControlAPI", "DaxControl", "Demos", "DeployManifests",
+    "Explore", "FISService", "FaultModel", "Faults", "KMSService", "Migration", "Pricing",
+    "SQLShell", "SecurityCommands", "SimCommands", "SnapshotCommands", "Supervisor",
+    "TableTemplates", "TopUI",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -66,12 +61,19 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], files: Str
     )
 }
 
+/// Sends reference counting through `CThreads`, which avoids atomic instructions when it can.
+let referenceCounting = [
+    "retain", "release", "retain_n", "release_n", "bridgeObjectRetain", "bridgeObjectRelease",
+    "unownedRetain", "unownedRelease", "unownedRetainStrong",
+].flatMap { ["-Xlinker", "--wrap=swift_\($0)"] }
+
 func executable(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .executableTarget(
         name: name,
         dependencies: dependencies,
         exclude: ["README.md"],
-        swiftSettings: settings
+        swiftSettings: settings,
+        linkerSettings: [.unsafeFlags(referenceCounting)]
     )
 }
 
@@ -118,6 +120,7 @@ let shims = folder(
 
         .systemLibrary(name: "CText"),
         .target(name: "CEmbedded"),
+        .target(name: "CThreads"),
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
         .target(name: "CRocksRecovery", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
@@ -371,7 +374,7 @@ let platform = folder(
         module(
             "RocksStore",
             [
-                "CRocksCipher", "CRocksDB", "CRocksRecovery", "Ciphers", "Journaling",
+                "CRocksCipher", "CRocksDB", "CRocksRecovery", "CThreads", "Ciphers", "Journaling",
                 "PartitionStore", "Primitives",
             ]
         ),
@@ -481,7 +484,7 @@ let processes = folder(
         module(
             "Gateway",
             [
-                "Compression", "ControlAPI", "DNSFailover", "DynamoAPI", "EventLoop",
+                "Compression", "ControlAPI", "DNSFailover", "DataModel", "DynamoAPI", "EventLoop",
                 "GlobalReplication", "HTTP", "HTTPClient", "JSON", "Primitives", "RequestFaults",
                 "SigV4", "TLS", "Tracing",
             ]
@@ -550,7 +553,8 @@ let processes = folder(
             "GatewayTests",
             [
                 "Compression", "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "Gateway",
-                "HTTP", "History", "JSON", "NodeCore", "Recorder", "RequestFaults", "TestSupport",
+                "HTTP", "History", "JSON", "NodeCore", "NodeHost", "Primitives", "Recorder",
+                "RequestFaults", "TestSupport",
             ]
         ),
         tests(
@@ -682,8 +686,8 @@ let cli = folder(
         executable(
             "atoll",
             [
-                "Agent", "ClusterCommands", "ClusterFiles", "CommandKit", "DataCommands",
-                "DaxHost", "Demos", "DeployManifests", "DynamoAPI", "EventLoop", "Experiments",
+                "Agent", "CThreads", "ClusterCommands", "ClusterFiles", "CommandKit",
+                "DataCommands", "DaxHost", "Demos", "DeployManifests", "DynamoAPI", "EventLoop", "Experiments",
                 "Explore", "Gateway", "GatewayAuth", "JSON", "Migration", "NodeHost", "Primitives",
                 "Recorder", "Replays", "RequestFaults", "SQLShell", "SecurityCommands",
                 "SimCommands", "Simulation", "SnapshotCommands", "Supervisor", "TableJobs",

@@ -114,11 +114,30 @@ import Testing
         }
     }
 
+    @Test("no thread starts unknown to CThreads, on which nonatomic reference counts depend")
+    func threadsAreCounted() throws {
+        let threads = #"pthread_create|uv_thread_create|uv_queue_work|\bDispatch(Queue)?\b"#
+        let tasks = #"|\b(Task|MainLoop|async)\b"#
+        let synchronous = [
+            "Ciphers", "EventLoop", "Gateway", "GatewayAuth", "NodeHost", "Recorder", "RocksStore",
+            "SimCommands", "TLS", "Tracing",
+        ]
+        for target in SourceTree.targets {
+            let banned = threads + (synchronous.contains(target.name) ? tasks : "")
+            for file in try SourceTree.swiftFiles(of: target) {
+                for (number, line) in file.codeLines
+                where line.range(of: banned, options: .regularExpression) != nil {
+                    Issue.record("\(file.path):\(number) may start a thread: \(line)")
+                }
+            }
+        }
+    }
+
     @Test("only HTTPClient and the gateway's hot path parse HTTP responses")
     func oneHTTPClient() throws {
         let allowed = [
             "Base/HTTP/", "Platform/HTTPClient/", "Processes/Gateway/ClientConnection.swift",
-            "Processes/Gateway/NodePool.swift",
+            "Processes/Gateway/ClientConnection+Channel.swift", "Processes/Gateway/NodePool.swift",
             // The node pool's other caller shares its connections and relays its responses.
             "Processes/Gateway/NodeCall.swift",
         ]

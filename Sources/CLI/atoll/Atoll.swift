@@ -1,4 +1,5 @@
 import Agent
+import CThreads
 import ClusterCommands
 import ClusterFiles
 import CommandKit
@@ -63,6 +64,9 @@ import TopUI
         ]
     }
 
+    /// The commands that start no task, and so need no atomic reference counts.
+    private static let synchronousCommands = ["node", "gateway", "sim"]
+
     static var commands: [CommandSpec] { self.doors.flatMap(\.commands) }
 
     static func main() {
@@ -88,6 +92,7 @@ import TopUI
             case .manual(let path): console.print(try help.text(for: path, isWhole: true))
             case .run(let command):
                 ClusterSearch.follow(command, console)
+                if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
                 let door = self.doors.first {
                     $0.commands.contains { $0.path == command.spec.path }
                 }

@@ -1,3 +1,4 @@
+import CThreads
 import Glibc
 import Synchronization
 
@@ -22,15 +23,14 @@ final class Disposal: Sendable {
         guard isFirst else { return }
         var thread = pthread_t()
         let context = Unmanaged.passRetained(self)
-        let status = pthread_create(&thread, nil, { Disposal.run($0) }, context.toOpaque())
-        if status == 0 { pthread_detach(thread) } else { _ = Disposal.run(context.toOpaque()) }
+        let status = atoll_start_thread(&thread, { Disposal.run($0) }, context.toOpaque())
+        if status == 0 { pthread_detach(thread) } else { Disposal.run(context.toOpaque()) }
     }
 
-    private static func run(_ context: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
-        guard let context else { return nil }
+    private static func run(_ context: UnsafeMutableRawPointer?) {
+        guard let context else { return }
         let disposal = Unmanaged<Disposal>.fromOpaque(context).takeRetainedValue()
         while let path = disposal.next() { Glibc.unlink(path) }
-        return nil
     }
 
     private func next() -> String? {

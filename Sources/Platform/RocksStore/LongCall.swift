@@ -1,3 +1,4 @@
+import CThreads
 import Glibc
 import PartitionStore
 import Synchronization
@@ -13,19 +14,18 @@ final class LongCall: Sendable {
         self.call = call
         var thread = pthread_t()
         let context = Unmanaged.passUnretained(self).toOpaque()
-        guard pthread_create(&thread, nil, { LongCall.run($0) }, context) == 0 else {
+        guard atoll_start_thread(&thread, { LongCall.run($0) }, context) == 0 else {
             self.result.withLock { $0 = .failure(.io("cannot create a thread")) }
             return
         }
         self.thread.withLock { [thread] in $0 = thread }
     }
 
-    private static func run(_ context: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
-        guard let context else { return nil }
+    private static func run(_ context: UnsafeMutableRawPointer?) {
+        guard let context else { return }
         let own = Unmanaged<LongCall>.fromOpaque(context).takeUnretainedValue()
         let result = Result(catching: own.call)
         own.result.withLock { $0 = result }
-        return nil
     }
 
     /// Nil until it has ended.
