@@ -50,4 +50,6 @@ public struct HTTPRequest: Equatable, Sendable {
     public var token = 0..<0
     /// `x-atoll-history: 1`: the answer shall tell of versions.
     public var tellsVersions = false
+
+    public init() {}
 }

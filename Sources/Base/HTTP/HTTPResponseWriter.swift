@@ -124,16 +124,15 @@ public struct ResponseWriter: Sendable {
 
     /// 52 characters of base 32: 26 random ones and the ending that all of the service's ids have.
     private mutating func appendRequestID(to out: inout [UInt8]) {
-        var left = 26
-        while left > 0 {
-            var bits = self.random.next()
-            for _ in 0..<min(left, 12) {
-                let digit = UInt8(truncatingIfNeeded: bits & 31)
-                out.append(digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "A") + digit - 10)
-                bits >>= 5
-            }
-            left -= min(left, 12)
+        var id = InlineArray<26, UInt8>(repeating: 0)
+        var bits: UInt64 = 0
+        for index in id.indices {
+            if index % 12 == 0 { bits = self.random.next() }
+            let digit = UInt8(truncatingIfNeeded: bits & 31)
+            id[index] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "A") + digit - 10
+            bits >>= 5
         }
+        withUnsafeBytes(of: &id) { out.append(contentsOf: $0) }
         Self.append("VV4KQNSO5AEMVJF66Q9ASUAAJG", to: &out)
     }
 

@@ -53,7 +53,8 @@ extension ClientConnection {
 
     /// Sends an operation that the faults have let through to a node or to the backup service.
     func execute(in region: Region, _ relay: ServiceRelay?) {
-        if !self.passesToBackups(in: region, relay) { region.dispatch(self) }
+        if self.sendOnChannel(in: region) || self.passesToBackups(in: region, relay) { return }
+        region.dispatch(self)
     }
 
     /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.

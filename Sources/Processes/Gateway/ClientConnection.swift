@@ -32,21 +32,21 @@ final class ClientConnection: NodeCaller {
     private var routedTo: Region?
     /// Whether the current request is signed for another name of the default region.
     @exclusivity(unchecked) private(set) var isSignedForAlias = false
-    private(set) var parser = RequestParser()
-    private(set) var pace: ClientPace
-    private var state = State.idle
-    private(set) var request: HTTPRequest?
+    @exclusivity(unchecked) private(set) var parser = RequestParser()
+    @exclusivity(unchecked) private(set) var pace: ClientPace
+    @exclusivity(unchecked) private var state = State.idle
+    @exclusivity(unchecked) private(set) var request: HTTPRequest?
     /// The request under way as it has come, if that was in signed chunks.
     @exclusivity(unchecked) private(set) var chunked: (request: HTTPRequest, bytes: [UInt8])?
-    private var isAdvancing = false
+    @exclusivity(unchecked) private var isAdvancing = false
     /// The region that the request under way is for.
-    private(set) var region: Region?
-    /// When the request under way was whole.
-    @exclusivity(unchecked) private var askedAt: UInt64 = 0
+    @exclusivity(unchecked) private(set) var region: Region?
+    /// When the current request was complete.
+    @exclusivity(unchecked) private(set) var askedAt: UInt64 = 0
     /// This connection in the history: the number of its first operation there.
     var number: UInt32?
     /// What the history holds of the request under way.
-    var record: (any RequestRecord)?
+    @exclusivity(unchecked) var record: (any RequestRecord)?
     /// The record of a request that may execute although a fault withholds its response.
     private var unanswered: (any RequestRecord)?
     /// Of the client; the kernel is asked once.
@@ -57,7 +57,7 @@ final class ClientConnection: NodeCaller {
     /// The span of the request under way.
     @exclusivity(unchecked) private(set) var trace: TracedRequest?
     /// Whether bytes of the request under way may have reached a node.
-    private var isSent = false
+    @exclusivity(unchecked) private var isSent = false
     /// The request has not been sent yet, and executes even if its client gets no response.
     @exclusivity(unchecked) private var outlivesClient = false
     /// Ends the delay of a slow endpoint.
@@ -74,7 +74,7 @@ final class ClientConnection: NodeCaller {
     @exclusivity(unchecked) private var hasLeft = false
     /// Its share is given back with its buffer: a request outlives a client that has left, for as
     /// long as it waits or a node has it.
-    private var held: RequestBytes.Share
+    @exclusivity(unchecked) private var held: RequestBytes.Share
 
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?, isProxied: Bool) {
         self.gateway = gateway
@@ -143,6 +143,17 @@ final class ClientConnection: NodeCaller {
             }
         }
         self.finish()
+    }
+
+    /// Passes a successful response on as it is; returns false if the gateway must read or edit it.
+    func relayUnparsed(_ response: UnsafeRawBufferPointer) -> Bool {
+        guard self.state == .busy, self.keepsAlive, self.record == nil, self.onEnd == nil,
+            self.appliedEffect == nil, self.fault == nil, self.gateway.cors == nil
+        else { return false }
+        self.count(200, [], isError: false)
+        self.stream.write { $0.append(contentsOf: response) }
+        self.finish()
+        return true
     }
 
     /// Answers instead of a node, which was not asked.

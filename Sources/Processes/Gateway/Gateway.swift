@@ -17,7 +17,7 @@ public final class Gateway {
     let loop: EventLoop
     let limits: GatewayLimits
     /// The first one answers requests that name none.
-    private(set) var regions: [Region]
+    @exclusivity(unchecked) private(set) var regions: [Region]
     /// Those that have left; connections that are closing still refer to them.
     private var former: [Region] = []
     let configuration: GatewayConfiguration
@@ -281,7 +281,7 @@ public final class Gateway {
     }
 
     func handle(_ client: ClientConnection, for region: Region) {
-        if !client.isRouteCheck, !client.isOfDashboard { region.requests += 1 }
+        if !client.isRouteCheck, !client.isOfDashboard { region.noteRequest(at: client.askedAt) }
         // The recorder has skipped this request, so it must not execute.
         guard !client.isClosed else { return client.dropRequest() }
         guard !client.isOfDashboard else { return client.knock(for: region) }

@@ -149,6 +149,8 @@ public struct GatewayLimits: Sendable {
     public var shortRequestBytes = 32 << 10
     /// Many: a node lets short work pass long work, and the queue here does not.
     public var connectionsPerNodeMax = 1024
+    /// Whether single-item requests share one connection per node.
+    public var usesChannels = true
     /// One that has not been used for so long, or twice that, is closed.
     public var idleConnectionAge: UInt64 = 15_000_000_000
     /// Of a node's answers that are longer than this, so many are read at a time.
@@ -160,6 +162,9 @@ public struct GatewayLimits: Sendable {
     public var lateRequestsMax = 4096
     public var lateRequestBytesMax = 64 << 20
     public var healthInterval: UInt64 = 200_000_000
+    /// The interval in a region that has had no request for ``idleAfter``.
+    public var idleHealthInterval: UInt64 = 500_000_000
+    public var idleAfter: UInt64 = 2_000_000_000
     /// Between attempts to reach a node that is down.
     public var retryInterval: UInt64 = 50_000_000
     /// How long requests wait for a node that is still starting, instead of failing.

@@ -2,11 +2,24 @@ import EventLoop
 import HTTP
 import HTTPClient
 
-/// Asks a node `GET /` over and over on one connection and tells what the answers mean.
+/// Records when a region had its last request, so that an idle one is checked less often.
+final class Activity {
+    private let idleAfter: UInt64
+    @exclusivity(unchecked) var lastRequestAt: UInt64
+
+    init(idleAfter: UInt64, now: UInt64) { (self.idleAfter, self.lastRequestAt) = (idleAfter, now) }
+
+    func isIdle(now: UInt64) -> Bool { now > self.lastRequestAt + self.idleAfter }
+}
+
+/// Sends `GET /` to a node periodically on one connection, and reports the node's health.
 final class HealthCheck {
     /// How a node's answer begins that some others of its region do not hear.
     private static let partial = Array("not heard by all".utf8)
+    private static let request =
+        HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes()
 
+    private let activity: Activity
     private let port: UInt16
     private let loop: EventLoop
     private let limits: GatewayLimits
@@ -27,8 +40,10 @@ final class HealthCheck {
         _ port: UInt16,
         _ loop: EventLoop,
         _ limits: GatewayLimits,
+        _ activity: Activity,
         _ report: @escaping (NodePool.Health) -> Void
     ) {
+        self.activity = activity
         self.port = port
         self.loop = loop
         self.limits = limits
@@ -79,7 +94,7 @@ final class HealthCheck {
         }
         guard let tcp = self.tcp else { return self.connect() }
         self.askedAt = self.loop.now
-        tcp.write(HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes())
+        tcp.write(Self.request)
         self.again(after: self.limits.healthInterval)
     }
 
@@ -108,7 +123,11 @@ final class HealthCheck {
         }
         self.graceEndsAt = 0
         self.report(response.body.starts(with: Self.partial) ? .partial : .healthy)
-        self.again(after: self.limits.healthInterval)
+        let (now, limits) = (self.loop.now, self.limits)
+        let isIdle = self.activity.isIdle(now: now)
+        let interval = isIdle ? limits.idleHealthInterval : limits.healthInterval
+        // All nodes are checked at the same multiples, so the gateway wakes once for them.
+        self.again(after: interval - now % interval)
     }
 
     /// During the grace period the node's health stays unknown, which keeps requests queued.

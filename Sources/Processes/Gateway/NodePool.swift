@@ -3,10 +3,9 @@ import HTTP
 
 /// A node as the gateway sees it: its health and a pool of keep-alive connections.
 ///
-/// One request is under way per connection. Health follows a cheap request on a connection of its
-/// own, as a load balancer's would: a refused connection takes the node out of the turn at once,
-/// silence after a while (``GatewayLimits/suspectAfter``), and a longer silence ends what it was
-/// asked.
+/// Each of those carries one request at a time; single-item requests share a ``NodeChannel``.
+/// A health check has a connection of its own, as a load balancer's would. A refused connection
+/// takes the node out of rotation at once, and silence does after ``GatewayLimits/suspectAfter``.
 final class NodePool {
     enum Health: String {
         /// Has not been heard of since the gateway's start.
@@ -21,8 +20,8 @@ final class NodePool {
 
     let name: String
     let port: UInt16
-    private unowned let region: Region
-    private(set) var health = Health.unknown
+    unowned let region: Region
+    @exclusivity(unchecked) private(set) var health = Health.unknown
     private let loop: EventLoop
     private let limits: GatewayLimits
     private var idle: [NodeConnection] = []
@@ -31,15 +30,19 @@ final class NodePool {
     private var check: HealthCheck?
     private var thinning: LoopTimer?
     /// Ends the draining.
-    private var draining: LoopTimer?
+    @exclusivity(unchecked) private var draining: LoopTimer?
     /// Those in the middle of a long answer, the oldest first; only the first few are read.
     private var long: [NodeConnection] = []
 
-    var isLeaving: Bool
+    private(set) lazy var channel = NodeChannel(self, self.loop)
+
+    @exclusivity(unchecked) var isLeaving: Bool
     var isDraining: Bool { self.draining != nil || self.isLeaving }
-    var connectionCount: Int { self.all.count }
-    /// Requests that it has not answered, whether or not their clients still wait.
-    var askedCount: Int { self.all.count + self.connecting - self.idle.count }
+    var connectionCount: Int { self.all.count + (self.channel.isConnected ? 1 : 0) }
+    /// Requests that the node has not answered, whether or not their clients still wait.
+    var askedCount: Int { self.busyConnections + self.channel.requestsInFlight }
+    /// The pooled connections that carry a request, or are being opened for one.
+    var busyConnections: Int { self.all.count + self.connecting - self.idle.count }
 
     init(
         _ node: GatewayConfiguration.Node,
@@ -56,7 +59,9 @@ final class NodePool {
     }
 
     func start() {
-        let check = HealthCheck(self.port, self.loop, self.limits) { self.become($0) }
+        let check = HealthCheck(self.port, self.loop, self.limits, self.region.activity) {
+            self.become($0)
+        }
         self.check = check
         check.start()
         let interval = self.limits.idleConnectionAge
@@ -69,6 +74,7 @@ final class NodePool {
         self.check?.stop()
         self.thinning?.cancel()
         self.draining?.cancel()
+        self.channel.abort()
         for connection in self.all.values { connection.tcp.abort() }
     }
 
@@ -146,14 +152,17 @@ final class NodePool {
         self.all[ObjectIdentifier(connection)] = nil
         self.idle.removeAll { $0 === connection }
         self.hasReceived(connection)
-        if let client {
-            if !client.isRouteCheck { self.region.failures += 1 }
-            client.lost(self.name)
-            // Its process may be gone; the next check says so within a loop turn.
-            self.check?.now()
-        }
+        if let client { self.lost(client) }
         // The place in the pool may be what somebody waits for.
         if let next = self.region.nextWaiting() { self.region.dispatch(next) }
+    }
+
+    /// Fails a request that the node may have received.
+    func lost(_ client: any NodeCaller) {
+        if !client.isRouteCheck { self.region.failures += 1 }
+        client.lost(self.name)
+        // The process may be gone, which a check finds out within a turn.
+        self.checkNow()
     }
 
     /// A burst leaves connections behind, each with buffers and a descriptor at both ends.
@@ -165,6 +174,8 @@ final class NodePool {
     }
 
     // MARK: Health
+
+    func checkNow() { self.check?.now() }
 
     /// Leaves new requests to the others for a time, so that the node can stop without failing
     /// any; zero ends it.
@@ -184,6 +195,7 @@ final class NodePool {
             // Their closing answers with 500 whatever was under way.
             for connection in self.all.values { connection.tcp.abort() }
             self.idle.removeAll()
+            self.channel.abort()
         }
         self.region.redistribute()
     }

@@ -1,17 +1,18 @@
 import EventLoop
+import HTTP
 import RequestFaults
 
 /// One region as clients see it: a port, its nodes in turn, and the faults of its endpoint.
 final class Region {
     let name: String
     let nameBytes: [UInt8]
-    private(set) var nodes: [NodePool] = []
+    @exclusivity(unchecked) private(set) var nodes: [NodePool] = []
     /// Of nodes that have left; connections that are closing still refer to them.
     private var former: [NodePool] = []
     /// What the configuration asks for; the listener's own port once it listens.
     var port: UInt16
     var listeners: [TCPListener] = []
-    var faults: EndpointFaults
+    @exclusivity(unchecked) var faults: EndpointFaults
     /// The names that a fault may choose among.
     let operations: Set<String>
     /// Requests that wait for a connection, the oldest first.
@@ -23,19 +24,22 @@ final class Region {
     ///
     /// ``LateRequests`` bounds their number.
     var held: [ClientConnection] = []
-    private var turn = 0
+    @exclusivity(unchecked) private var turn = 0
     /// The best that any node is, if only a suspect; who is worse gets nothing.
-    private(set) var best: NodePool.Health?
+    @exclusivity(unchecked) private(set) var best: NodePool.Health?
     /// No other node serves, so that those which drain are asked all the same.
-    private var needsAll = true
+    @exclusivity(unchecked) private var needsAll = true
     private let limits: GatewayLimits
+    /// Its node numbers are indexes of ``nodes``.
+    @exclusivity(unchecked) private(set) var leaders = LeaderCache()
+    let activity: Activity
 
-    var traffic: Traffic
+    @exclusivity(unchecked) var traffic: Traffic
     @exclusivity(unchecked) var series = RequestSeries()
     /// Since the start: requests begun, answered with an error by the gateway, and sent again.
     ///
     /// Health checks of the global endpoint are none.
-    var requests: UInt64 = 0
+    @exclusivity(unchecked) var requests: UInt64 = 0
     var failures: UInt64 = 0
     var retries: UInt64 = 0
     /// Requests dropped since the start because ``LateRequests`` was full.
@@ -52,6 +56,7 @@ final class Region {
         self.faults = configuration.faults
         self.operations = Set(gateway.operations.all.map { RequestNames.operation(of: $0[...]) })
         self.limits = gateway.limits
+        self.activity = Activity(idleAfter: gateway.limits.idleAfter, now: loop.now)
         self.traffic = Traffic(gateway.operations)
         self.nodes = configuration.nodes.map { NodePool($0, of: self, loop, gateway.limits) }
     }
@@ -59,6 +64,7 @@ final class Region {
     /// Serves by these nodes from now on; those that it has already keep their connections.
     func follow(_ nodes: [GatewayConfiguration.Node], on loop: EventLoop) {
         let before = self.nodes
+        self.leaders = LeaderCache()
         self.nodes = nodes.map { node in
             let known = before.first { $0.name == node.name && $0.port == node.port }
             known?.isLeaving = node.isLeaving
@@ -98,12 +104,39 @@ final class Region {
         self.queue(client)
     }
 
+    /// Sends a request over the channel of its leader or of the next node; false if that fails.
+    func sendOnChannel(_ client: ClientConnection, preferring leader: Int?) -> Bool {
+        if let leader, self.uses(self.nodes[leader]), self.nodes[leader].channel.send(client) {
+            return true
+        }
+        for step in self.nodes.indices {
+            let place = (self.turn + 1 + step) % self.nodes.count
+            guard self.uses(self.nodes[place]) else { continue }
+            guard self.nodes[place].channel.send(client) else { return false }
+            self.turn = place
+            return true
+        }
+        return false
+    }
+
+    func learn(_ hint: LeaderHint) {
+        guard let node = self.nodes.firstIndex(where: { $0.name == hint.node }) else { return }
+        self.leaders.learn(hint, node: node)
+    }
+
+    /// Counts a client's request; the first one after an idle period refreshes the nodes' health.
+    func noteRequest(at now: UInt64) {
+        self.requests += 1
+        if self.activity.isIdle(now: now) { for node in self.nodes { node.checkNow() } }
+        self.activity.lastRequestAt = now
+    }
+
     /// The gateway can open no more connections: a request goes on one of those that there are.
     func makeDo(_ client: any NodeCaller) {
         let nodes = self.nodes.filter(self.uses)
         guard !nodes.contains(where: { $0.takeOnIdle(client) }) else { return }
         // Those that are being made count, too.
-        guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
+        guard nodes.allSatisfy({ $0.busyConnections == 0 }) else { return self.queue(client) }
         // No connection will become free for those that wait either.
         for client in [client] + self.takeWaiting() {
             self.fail(

@@ -16,8 +16,9 @@ struct PendingRequest {
     var confirmed: RequestEffect?
 }
 
-/// One client's connection: it has one request under way at a time, so that a read that was sent
-/// behind a write sees it, and one answer waits here at most.
+/// A client's connection, or one slot of a ``GatewayChannel``.
+///
+/// It has one request in flight at a time, so a read that was sent after a write sees that write.
 final class ClientConnection {
     let connection: TCPConnection
     /// Holds the request under way, and what was sent ahead.
@@ -37,24 +38,53 @@ final class ClientConnection {
     @exclusivity(unchecked) var isAdvancing = false
     /// What follows is not read any more: the last request, or what was none, ends the connection.
     @exclusivity(unchecked) var isLast = false
+    /// The connection carries frames, and no more HTTP requests.
+    @exclusivity(unchecked) var isChannel = false
+    /// Nil for a connection.
+    let slot: Int?
+    /// The target and body of a slot's request.
+    @exclusivity(unchecked) var frame: [UInt8] = []
+    /// The encoded `LeaderHint` for a slot's response.
+    @exclusivity(unchecked) var hint: [UInt8] = []
 
-    init(_ connection: TCPConnection, now: UInt64) {
+    /// The bytes that the ranges of the current request index.
+    var bytes: [UInt8] { self.slot == nil ? self.parser.bytes : self.frame }
+
+    init(_ connection: TCPConnection, slot: Int? = nil, now: UInt64) {
         self.connection = connection
+        self.slot = slot
         self.pace = ClientPace(now: now)
     }
 
     /// Whether another request may be taken before more of the answers has left.
     func takesMore(_ limits: FrontLimits) -> Bool {
-        guard !self.isBusy, !self.isLast, self.connection.isOpen else { return false }
+        guard !self.isBusy, !self.isLast, !self.isChannel, self.connection.isOpen else {
+            return false
+        }
         guard self.connection.pendingBytes > limits.backlogBytesMax else { return true }
         // What the kernel takes at once need not wait; of the rest `onDrain` will tell.
         self.connection.flush()
         return self.connection.pendingBytes <= limits.backlogBytesMax
     }
 
-    /// `write` appends the answer to an outbound buffer.
-    func answer(_ write: (inout [UInt8]) -> Void) {
+    /// `write` appends the HTTP response to an outbound buffer.
+    func answer(status: Int, _ write: (inout [UInt8]) -> Void) {
         self.isBusy = false
+        if let slot = self.slot {
+            self.hint.withUnsafeBytes { hint in
+                self.connection.append {
+                    ChannelFrame.append(
+                        slot: slot,
+                        code: status,
+                        prefix: hint,
+                        to: &$0,
+                        payload: write
+                    )
+                }
+            }
+            if !self.hint.isEmpty { self.hint = [] }
+            return
+        }
         self.connection.append(write)
         // The client may still be sending, and shall see the answer all the same.
         if self.isLast { self.connection.closeGently() }
@@ -68,6 +98,6 @@ final class ClientConnection {
 
     /// Nobody waits for an answer here, and nothing was heard for a while.
     func isSpare(now: UInt64, _ patience: ClientPatience) -> Bool {
-        !self.isBusy && self.pace.isQuiet(now: now, patience)
+        !self.isBusy && !self.isChannel && self.pace.isQuiet(now: now, patience)
     }
 }

@@ -24,12 +24,11 @@ public final class ClientFront {
     private let lanes: ClientLanes
     private var listener: TCPListener?
     @exclusivity(unchecked) private var writer: ResponseWriter
-    /// Who waits for an answer, by the number of the request.
-    @exclusivity(unchecked) private var pending: [UInt64: ClientConnection] = [:]
+    /// The client of each request in flight, by the request's number.
+    @exclusivity(unchecked) private var pending = SlotTable<ClientConnection>()
     /// The pending requests that ask for a stale read.
     @exclusivity(unchecked) private var staleReads: [RequestID: (RequestEffect, RequestFilter)] =
         [:]
-    @exclusivity(unchecked) private var nextRequest: UInt64 = 1
     /// Open connections of clients, the oldest first; there is room for so many.
     @exclusivity(unchecked) private var connections: [ClientConnection] = []
     @exclusivity(unchecked) private var requests = RequestLedger()
@@ -151,16 +150,14 @@ public final class ClientFront {
         } catch {
             client.isLast = true
             self.tellTime()
-            client.answer { self.writer.append(error, to: &$0) }
+            client.answer(status: error.status) { self.writer.append(error, to: &$0) }
         }
     }
 
     private func route(_ request: HTTPRequest, of client: ClientConnection) {
-        let id = RequestID(self.nextRequest)
-        self.nextRequest += 1
+        let id = RequestID(self.pending.insert(client))
         let bytes = client.parser.bytes
         self.spans?.arrived(request, bytes, as: id)
-        self.pending[id.number] = client
         client.request = PendingRequest(
             keepsAlive: request.keepsAlive,
             isHead: request.method == .head,
@@ -180,6 +177,15 @@ public final class ClientFront {
         if !request.query.isEmpty, !isLambda, !self.takeFault(bytes[request.query], id) { return }
         guard request.body.count <= self.limits.smallBodyBytesMax, request.contentEncoding.isEmpty
         else { return self.takeLarge(request, isLambda: isLambda, id, client) }
+        self.takeSmall(request, isLambda: isLambda, id, client)
+    }
+
+    private func takeSmall(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        _ id: RequestID,
+        _ client: ClientConnection
+    ) {
         guard let (operation, _) = self.decode(request, isLambda: isLambda, id, client) else {
             return
         }
@@ -264,7 +270,7 @@ public final class ClientFront {
         _ id: RequestID,
         _ client: ClientConnection
     ) -> (operation: Operation, bytes: Int)? {
-        let bytes = client.parser.bytes
+        let bytes = client.bytes
         do throws(ServiceError) {
             // Almost every request is taken where it lies.
             let (source, target, body) =
@@ -344,6 +350,7 @@ public final class ClientFront {
                 .text,
                 Array("\(text) dynamodb.\(self.endpoint.region).amazonaws.com ".utf8)
             )
+        case (.get, ChannelFrame.path) where request.isControl: self.openChannel(id)
         case (.get, _) where path.hasPrefix("/_atoll/"),
             (.post, _) where path.hasPrefix("/_atoll/"):
             self.onControl(
@@ -366,6 +373,33 @@ public final class ClientFront {
         }
     }
 
+    // MARK: Channels
+
+    /// Turns a request's connection into a channel; see `ChannelFrame`.
+    private func openChannel(_ id: RequestID) {
+        guard let connection = self.pending[id.number]?.connection else { return }
+        self.pending[id.number]?.isChannel = true
+        self.answer(id, status: 200, .none, [])
+        let channel = GatewayChannel(connection)
+        connection.onEnd = nil
+        connection.onDrain = nil
+        connection.onRead = { [unowned self, unowned connection] bytes in
+            let now = self.loop.now
+            let isValid = channel.read(bytes) { request, client in
+                client.request = PendingRequest(arrivedAt: now)
+                let id = RequestID(self.pending.insert(client))
+                self.takeSmall(request, isLambda: false, id, client)
+            }
+            if !isValid { connection.abort() }
+        }
+    }
+
+    /// Adds a hint to the response of a request that came over a channel and is being forwarded.
+    public func setLeaderHint(_ id: RequestID, _ hint: @autoclosure () -> LeaderHint?) {
+        guard let client = self.pending[id.number], client.slot != nil else { return }
+        client.hint = hint()?.encoded ?? []
+    }
+
     // MARK: Answers
 
     /// Before each answer: its date is not that of the one before.
@@ -378,13 +412,13 @@ public final class ClientFront {
 
     /// Nothing that waits will be answered soon: what becomes of it is unknown.
     func refuseAll() {
-        for number in self.pending.keys.sorted() {
+        for number in self.pending.ids(where: { _ in true }) {
             self.answer(RequestID(number), .failure(.internalServer))
         }
     }
 
     public func answer(_ id: RequestID, _ answer: Answer) {
-        let client = self.pending.removeValue(forKey: id.number)
+        let client = self.pending.remove(id.number)
         let shown = client.map { answer.restoring($0.arns) } ?? answer
         let encoded = AnswerEncoder.encode(shown, bytesMax: self.limits.answerBytesMax)
         let status = Int(encoded.status)
@@ -406,7 +440,7 @@ public final class ClientFront {
         _ fields: [UInt8] = []
     ) {
         self.end(id, status, body)
-        guard let client = self.pending.removeValue(forKey: id.number) else { return }
+        guard let client = self.pending.remove(id.number) else { return }
         client.subject = nil
         self.send(to: client, status, type, body, fields, now: self.loop.now)
     }
@@ -449,7 +483,10 @@ public final class ClientFront {
             fields += "\r\nContent-Encoding: \(encoding.name)".utf8
         }
         self.tellTime()
-        client.answer { self.writer.append(head, body: body, fields: fields, to: &$0) }
+        client.answer(status: status) {
+            self.writer.append(head, body: body, fields: fields, to: &$0)
+        }
+        guard client.slot == nil else { return }
         client.pace.seen(now: now)
         guard !client.isAdvancing else { return }
         // With nothing to read, the parser only gives back the room of what was answered.
@@ -469,56 +506,5 @@ extension Answer {
             return .relayed(status: status, fields: fields, body: arns.restored(inBody: body))
         case .failure, .notLeader: return self
         }
-    }
-}
-
-extension OperationResponse {
-    /// Transactions carry their notes of versions themselves.
-    fileprivate var isOfTransaction: Bool {
-        switch self {
-        case .transactGetItems, .transactWriteItems: true
-        default: false
-        }
-    }
-}
-
-/// Turns answers into HTTP status and body.
-enum AnswerEncoder {
-    typealias Encoded = (status: UInt16, fields: [UInt8], body: [UInt8])
-
-    /// An answer that is too long for its way becomes an error: it would end its connection.
-    ///
-    /// Items are bounded as the service counts them, and their JSON may be sixty times that.
-    static func encode(_ answer: Answer, bytesMax: Int) -> Encoded {
-        let encoded = self.encode(answer)
-        guard encoded.body.count > bytesMax else { return encoded }
-        let text =
-            "The response would be \(encoded.body.count) bytes of JSON (limit \(bytesMax)); "
-            + "request fewer items or attributes at a time"
-        return self.encode(.failure(.validation(text)))
-    }
-
-    private static func encode(_ answer: Answer) -> Encoded {
-        switch answer {
-        case .success(let response, let note):
-            // Few ask for versions.
-            let fields =
-                note == nil && !response.isOfTransaction
-                ? [] : VersionFields.lines(of: response, note)
-            return (200, fields, ResponseEncoder.encode(response))
-        case .failure(let error):
-            let fields = VersionFields.lines(of: error)
-            return (UInt16(error.kind.status), fields, ResponseEncoder.encode(error))
-        case .relayed(let status, let fields, let body):
-            return (status, fields, body)
-        case .notLeader:
-            return self.encode(.failure(.internalServer))
-        }
-    }
-
-    static func forPeer(_ answer: Answer) -> OperationAnswer {
-        if case .notLeader(let hint) = answer { return .notLeader(hint: hint) }
-        let encoded = self.encode(answer, bytesMax: FrameFormat.frameMax - (1 << 20))
-        return .answered(status: encoded.status, fields: encoded.fields, body: encoded.body)
     }
 }

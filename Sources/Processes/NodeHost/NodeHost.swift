@@ -551,6 +551,7 @@ public final class NodeHost {
         case .archive(let block): self.archive(block)
         case .handOver(let id, let operation, let node, let call):
             guard let request = operation.encoded() ?? self.front.handOver(id) else { return }
+            self.front.setLeaderHint(id, self.leaderHint(for: operation, node))
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)
         case .adoptIncarnation(let incarnation):
             self.adopt(incarnation)

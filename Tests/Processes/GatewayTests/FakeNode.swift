@@ -38,6 +38,8 @@ final class FakeNode {
     var greeting = "healthy: "
     /// What to answer to an operation instead of an echo.
     var responder: ((_ operation: String, _ body: [UInt8]) -> Response)?
+    /// Takes over a connection that the gateway has turned into a channel.
+    var onChannel: ((TCPConnection) -> Void)?
     /// So many bytes at the end of what `responder` makes are not sent.
     var withheld = 0
     /// Of each request, whether it asked for versions.
@@ -77,6 +79,11 @@ final class FakeNode {
         tcp.onRead = { bytes in
             parser.append(bytes)
             while let request = try? parser.next() {
+                let path = parser.bytes[request.path]
+                if let onChannel = self.onChannel, path.elementsEqual(ChannelFrame.path.utf8) {
+                    tcp.write(Response(200, "").bytes)
+                    return onChannel(tcp)
+                }
                 let isHealthCheck = request.method == .get && request.path.count == 1
                 if !isHealthCheck { self.note(request, parser) }
                 switch self.behaviour {

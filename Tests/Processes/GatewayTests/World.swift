@@ -19,6 +19,8 @@ final class World {
         self.west = [try FakeNode("west-0", on: loop)]
         var limits = GatewayLimits()
         limits.healthInterval = 10_000_000
+        limits.idleHealthInterval = 10_000_000
+        limits.usesChannels = false
         limits.retryInterval = 10_000_000
         limits.suspectAfter = 40_000_000
         limits.downAfter = 120_000_000

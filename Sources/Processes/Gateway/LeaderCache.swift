@@ -1,0 +1,114 @@
+import DataModel
+import Glibc
+public import HTTP
+import JSON
+import Primitives
+
+/// Finds the node that leads a request's item, from the hints of earlier responses.
+///
+/// It only saves a hop, so it may be wrong: the node then forwards the request and sends a hint.
+public struct LeaderCache {
+    private struct Table {
+        let attribute: [UInt8]
+        /// Sorted and disjoint.
+        var ranges: [(tokens: ClosedRange<UInt64>, node: Int)] = []
+    }
+
+    /// At this many hints the cache starts again, which also forgets deleted tables.
+    private static let hintsMax = 16_384
+
+    /// By the hash of the table's name.
+    private var tables: [UInt64: Table] = [:]
+    private var hints = 0
+
+    public init() {}
+
+    /// Records a hint; `node` is the caller's number for the node that it names.
+    public mutating func learn(_ hint: LeaderHint, node: Int) {
+        if self.hints == Self.hintsMax { self = LeaderCache() }
+        self.hints += 1
+        let name = XXHash64.hash(hint.table)
+        var table = self.tables.removeValue(forKey: name) ?? Table(attribute: hint.attribute)
+        if table.attribute != hint.attribute { table = Table(attribute: hint.attribute) }
+        table.ranges.removeAll { $0.tokens.overlaps(hint.tokens) }
+        let place = table.ranges.firstIndex { $0.tokens.lowerBound > hint.tokens.upperBound }
+        table.ranges.insert((hint.tokens, node), at: place ?? table.ranges.count)
+        self.tables[name] = table
+    }
+
+    /// Returns the leader for a write or a strongly consistent read, if it is known.
+    ///
+    /// Other reads have none: they must reach all replicas, or they would never be stale.
+    public func leader(ofBody body: UnsafeRawBufferPointer, isRead: Bool) -> Int? {
+        guard !self.tables.isEmpty, !isRead || Self.mentionsConsistency(body) else { return nil }
+        return body.withMemoryRebound(to: UInt8.self) { try? self.leader($0, isRead: isRead) }
+    }
+
+    private static func mentionsConsistency(_ body: UnsafeRawBufferPointer) -> Bool {
+        let name: StaticString = "ConsistentRead"
+        let length = name.utf8CodeUnitCount
+        var rest = body
+        while rest.count >= length, let start = rest.baseAddress,
+            let found = memchr(start, Int32(name.utf8Start[0]), rest.count - length + 1)
+        {
+            if memcmp(found, name.utf8Start, length) == 0 { return true }
+            rest = UnsafeRawBufferPointer(rebasing: rest[(UnsafeRawPointer(found) - start + 1)...])
+        }
+        return false
+    }
+
+    private func leader(_ body: UnsafeBufferPointer<UInt8>, isRead: Bool) throws(JSONError) -> Int?
+    {
+        var reader = JSONReader(body)
+        var (name, item, needsLeader) = (UInt64?.none, Int?.none, !isRead)
+        try reader.beginObject()
+        while let member = try reader.nextName() {
+            if reader.isText(member, "TableName") {
+                let text = try reader.string()
+                name = reader.withBytes(of: text) { XXHash64.hash($0) }
+                if item != nil, needsLeader { break }
+                continue
+            } else if reader.isText(member, "Item") || reader.isText(member, "Key") {
+                item = reader.offset
+                if name != nil, needsLeader { break }
+            } else if isRead, reader.isText(member, "ConsistentRead") {
+                needsLeader = try reader.kind() == .isTrue
+            }
+            try reader.skip()
+        }
+        guard needsLeader, let name, let item, let table = self.tables[name],
+            let token = try Self.token(of: table.attribute, JSONReader(body, at: item))
+        else { return nil }
+        let place = table.ranges.indices.bisect {
+            table.ranges[$0].tokens.upperBound >= token
+        }
+        guard place < table.ranges.count, table.ranges[place].tokens.contains(token) else {
+            return nil
+        }
+        return table.ranges[place].node
+    }
+
+    /// Returns the token of a partition key attribute in the object at the reader's offset.
+    private static func token(of attribute: [UInt8], _ reader: consuming JSONReader)
+        throws(JSONError) -> UInt64?
+    {
+        try reader.beginObject()
+        while let member = try reader.nextName() {
+            guard reader.withBytes(of: member, { $0.elementsEqual(attribute) }) else {
+                try reader.skip()
+                continue
+            }
+            try reader.beginObject()
+            guard let type = try reader.nextName() else { return nil }
+            let (isString, isNumber) = (reader.isText(type, "S"), reader.isText(type, "N"))
+            let value = try reader.string()
+            return reader.withBytes(of: value) { text in
+                if isString { return XXHash64.hash(text) }
+                let key =
+                    isNumber ? try? DecimalNumber(text: text).packed : try? Base64.decode(text)
+                return key.map { ItemKey.token(of: $0[...]) }
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,43 @@
+import EventLoop
+import HTTP
+
+/// The node's end of a channel, which turns each frame into the request of a slot.
+final class GatewayChannel {
+    /// Responses to all slots can wait here; `FrontLimits.unreadBytesMax` limits for how long.
+    private static let outboundBytesMax = 1 << 30
+
+    private let connection: TCPConnection
+    @exclusivity(unchecked) private var reader = ChannelReader(
+        payloadBytesMax: ChannelFrame.requestBodyBytesMax
+    )
+    @exclusivity(unchecked) private var slots: [ClientConnection] = []
+
+    init(_ connection: TCPConnection) {
+        self.connection = connection
+        connection.retainedBytesMax = TCPConnection.busyRetainedBytes
+        connection.outboundBytesMax = Self.outboundBytesMax
+    }
+
+    /// Passes on each complete request; returns false for a malformed frame or a busy slot.
+    func read(_ bytes: UnsafeRawBufferPointer, _ take: (HTTPRequest, ClientConnection) -> Void)
+        -> Bool
+    {
+        self.reader.read(bytes) { frame in
+            while self.slots.count <= frame.slot {
+                self.slots.append(ClientConnection(self.connection, slot: self.slots.count, now: 0))
+            }
+            let client = self.slots[frame.slot]
+            guard !client.isBusy else { return false }
+            client.isBusy = true
+            client.frame.removeAll(keepingCapacity: true)
+            client.frame.append(contentsOf: frame.prefix)
+            client.frame.append(contentsOf: frame.payload)
+            var request = HTTPRequest()
+            request.operation = 0..<frame.prefix.count
+            request.body = frame.prefix.count..<client.frame.count
+            request.tellsVersions = frame.code & ChannelFrame.wantsVersions != 0
+            take(request, client)
+            return true
+        }
+    }
+}
