@@ -120,7 +120,7 @@ let shims = folder(
 
         .systemLibrary(name: "CText"),
         .target(name: "CEmbedded"),
-        .target(name: "CThreads"),
+        .target(name: "CThreads", cSettings: [.unsafeFlags(["-fno-plt"])]),
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
         .target(name: "CRocksRecovery", cxxSettings: [.unsafeFlags(["-std=c++17"])]),

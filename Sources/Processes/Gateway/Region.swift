@@ -33,6 +33,10 @@ final class Region {
     /// Its node numbers are indexes of ``nodes``.
     @exclusivity(unchecked) private(set) var leaders = LeaderCache()
     let activity: Activity
+    private let loop: EventLoop
+    /// The requests that went to the current node's channel in one loop turn.
+    @exclusivity(unchecked) private var batch = (loopTurn: UInt64.max, count: 0)
+    private static let batchMax = 32
 
     @exclusivity(unchecked) var traffic: Traffic
     @exclusivity(unchecked) var series = RequestSeries()
@@ -56,6 +60,7 @@ final class Region {
         self.faults = configuration.faults
         self.operations = Set(gateway.operations.all.map { RequestNames.operation(of: $0[...]) })
         self.limits = gateway.limits
+        self.loop = loop
         self.activity = Activity(idleAfter: gateway.limits.idleAfter, now: loop.now)
         self.traffic = Traffic(gateway.operations)
         self.nodes = configuration.nodes.map { NodePool($0, of: self, loop, gateway.limits) }
@@ -109,10 +114,13 @@ final class Region {
         if let leader, self.uses(self.nodes[leader]), self.nodes[leader].channel.send(client) {
             return true
         }
+        // Requests of one loop turn share a node, so that they wake one process and not all.
+        let staysAtNode = self.batch.loopTurn == self.loop.turn && self.batch.count < Self.batchMax
         for step in self.nodes.indices {
-            let place = (self.turn + 1 + step) % self.nodes.count
+            let place = (self.turn + step + (staysAtNode ? 0 : 1)) % self.nodes.count
             guard self.uses(self.nodes[place]) else { continue }
             guard self.nodes[place].channel.send(client) else { return false }
+            self.batch = (self.loop.turn, staysAtNode ? self.batch.count + 1 : 1)
             self.turn = place
             return true
         }
