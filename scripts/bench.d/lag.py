@@ -82,7 +82,7 @@ def start_writer(cluster, name, region, keys, rate, seconds):
             by_port[node.port] = mine
     job = {
         "table": name, "region": region, "rate": rate, "seconds": seconds,
-        "itemBytes": ITEM_BYTES, "itemsPerPort": 2000, "connectionsPerPort": 4,
+        "itemBytes": ITEM_BYTES, "itemsPerPort": 2000, "connectionsPerPort": 32,
         "ports": list(by_port.items()),
     }
     process = subprocess.Popen(
