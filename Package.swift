@@ -687,7 +687,8 @@ let cli = folder(
             "atoll",
             [
                 "Agent", "CThreads", "ClusterCommands", "ClusterFiles", "CommandKit",
-                "DataCommands", "DaxHost", "Demos", "DeployManifests", "DynamoAPI", "EventLoop", "Experiments",
+                "DataCommands", "DaxHost", "Demos", "DeployManifests", "DynamoAPI", "EventLoop",
+                "Experiments",
                 "Explore", "Gateway", "GatewayAuth", "JSON", "Migration", "NodeHost", "Primitives",
                 "Recorder", "Replays", "RequestFaults", "SQLShell", "SecurityCommands",
                 "SimCommands", "Simulation", "SnapshotCommands", "Supervisor", "TableJobs",
@@ -740,7 +741,7 @@ let sharedTests: [Target] = [
             "AWSProtocols", "Audit", "Authorization", "AutoScalingService", "Catalog",
             "CloudWatchService", "Compression", "ControlAPI", "DNSFailover", "DataCommands",
             "DataModel", "DaxControl", "DaxCore", "DaxWire", "DynamoAPI", "Experiments",
-            "Expressions", "FISService", "FaultModel", "HTTP", "History", "IAMPolicy",
+            "Expressions", "FISService", "FaultModel", "Gateway", "HTTP", "History", "IAMPolicy",
             "ImportExportFormats", "JSON", "Journaling", "KMSService", "NodeCore", "ObjectStore",
             "PartiQL", "PartitionStore", "Placement", "Primitives", "Raft", "SigV4",
             "SnapshotCommands", "TableTemplates", "Topology", "Tracing", "UserText", "YAML",

@@ -4,6 +4,7 @@ import DNSFailover
 import DaxCore
 import DaxWire
 import DynamoAPI
+import Gateway
 import HTTP
 import JSON
 import NodeCore
@@ -51,6 +52,26 @@ extension Harness {
                     }
                 }
                 if let last = parser.last() { found.append(Array(parser.bytes[last.body])) }
+            }
+        },
+        Harness("channel-frame", "Base/HTTP") { input in
+            try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
+                var reader = ChannelReader(payloadBytesMax: ChannelFrame.requestBodyBytesMax)
+                for piece in pieces {
+                    let isValid = piece.withUnsafeBytes {
+                        reader.read($0) { frame in
+                            found += [Array(frame.prefix), Array(frame.payload)]
+                            return true
+                        }
+                    }
+                    _ = try need(isValid ? isValid : nil)
+                }
+                var cache = LeaderCache()
+                for part in found {
+                    if let hint = LeaderHint(decoding: part) { cache.learn(hint, node: 0) }
+                    _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: true) }
+                    _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: false) }
+                }
             }
         },
         Harness("trace-header", "Platform/Tracing") { input in
