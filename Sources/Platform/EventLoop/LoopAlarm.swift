@@ -22,12 +22,14 @@ public final class LoopAlarm: LoopHandle {
     public func arm(at deadline: UInt64) {
         guard self.isOpen, self.deadline != deadline else { return }
         self.deadline = deadline
+        // Relative, because libfaketime shifts absolute times by the wall clock's offset.
+        let now = uv_hrtime() &+ self.state.origin
         // Zero would disarm, and the kernel refuses seconds beyond its range.
-        let bounded = min(max(1, deadline - min(deadline, self.state.origin)), UInt64(Int64.max))
+        let bounded = min(max(1, deadline - min(deadline, now)), UInt64(Int64.max))
         var setting = itimerspec()
         setting.it_value.tv_sec = Int(bounded / 1_000_000_000)
         setting.it_value.tv_nsec = Int(bounded % 1_000_000_000)
-        let status = timerfd_settime(self.descriptor, Int32(TFD_TIMER_ABSTIME), &setting, nil)
+        let status = timerfd_settime(self.descriptor, 0, &setting, nil)
         precondition(status == 0, "a bounded time is refused")
     }
 
