@@ -47,7 +47,7 @@ def shop(cluster):
 def overview(page):
     page.tab.get_by_role("link", name="Overview").click()
     # Until the page has seen a table, a click on the link cuts it instead of opening its menu.
-    expect(page.tab.get_by_role("heading", name="Replication lag")).to_be_visible()
+    expect(page.tab.get_by_role("heading", name="Replication lag", exact=True)).to_be_visible()
     expect(page.tab.locator("body.is-beginning")).to_have_count(0)
     return page.tab.locator("button.line")
 
