@@ -4,7 +4,7 @@ import HTTP
 /// Keeps connections open between idempotent requests, by port.
 ///
 /// A request never waits for a connection: it takes an idle one or opens another. The last
-/// connection to a port stays until its server closes it, so it keeps ``EventLoop/run()`` from returning.
+/// connection to a port stays until its server closes it, so ``EventLoop/run()`` does not return.
 final class ConnectionPool {
     private static let idlePerPortMax = 3
     private static let idleMax = 384

@@ -86,6 +86,8 @@ public struct RunLog: Sendable {
             self.abandoned.insert(index)
         case .fault(let remark):
             let (name, text) = Self.title(remark, names)
+            // A request fault's hit, `f1 throttle REGION PutItem: …`, starts no outage of its own.
+            guard self.isSimulated || name == text || !name.contains(" ") else { break }
             self.outages.append(Outage(name: name, text: text, from: remark.time ?? self.end))
         case .heal(let remark):
             let (name, _) = Self.title(remark, names)
