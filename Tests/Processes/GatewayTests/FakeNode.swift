@@ -1,4 +1,5 @@
 import EventLoop
+import Gateway
 import HTTP
 import TestSupport
 
@@ -116,6 +117,15 @@ final class FakeNode {
         let target = String(decoding: parser.bytes[request.operation], as: UTF8.self)
         let operation = target.split(separator: ".").last.map(String.init) ?? ""
         return self.responder?(operation, Array(parser.bytes[request.body])).bytes ?? []
+    }
+}
+
+extension GatewayLimits {
+    /// The defaults without channels, whose frames a ``FakeNode`` cannot answer.
+    static var forFakeNodes: Self {
+        var limits = Self()
+        limits.usesChannels = false
+        return limits
     }
 }
 

@@ -166,7 +166,7 @@ import Testing
             port: 0,
             nodes: [GatewayConfiguration.Node(name: node.name, port: node.port)]
         )
-        let gateway = Gateway(GatewayConfiguration(port: 0, regions: [region]), on: loop)
+        let gateway = Gateway(.init(port: 0, regions: [region], limits: .forFakeNodes), on: loop)
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
         client.send()
@@ -327,7 +327,7 @@ import Testing
         }
         regions[0].faults = EndpointFaults(refuses: true)
         regions[1].faults = try EndpointFaults(.init { $0.error = .init("503") })
-        let gateway = Gateway(GatewayConfiguration(port: 0, regions: regions), on: loop)
+        let gateway = Gateway(.init(port: 0, regions: regions, limits: .forFakeNodes), on: loop)
         try gateway.start()
         let clients = regions.map { region in
             let client = FakeClient(port: gateway.port, on: loop)

@@ -37,8 +37,9 @@ final class Recording {
         self.file =
             FileManager.default.temporaryDirectory
             .appendingPathComponent("history-\(UUID().uuidString).jsonl").path
-        var limits = GatewayLimits()
+        var limits = GatewayLimits.forFakeNodes
         limits.healthInterval = 10_000_000
+        limits.idleHealthInterval = 10_000_000
         limits.retryInterval = 10_000_000
         limits.suspectAfter = 40_000_000
         limits.downAfter = 120_000_000
@@ -484,7 +485,7 @@ private let getK =
             port: 0,
             nodes: [GatewayConfiguration.Node(name: node.name, port: node.port)]
         )
-        let gateway = Gateway(GatewayConfiguration(port: 0, regions: [region]), on: loop)
+        let gateway = Gateway(.init(port: 0, regions: [region], limits: .forFakeNodes), on: loop)
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
         client.send(HTTPRequestBuilder.dynamoDB("GetItem", host: "x").bytes(body: [0x7B, 0x7D]))

@@ -17,10 +17,9 @@ final class World {
         self.loop = loop
         self.east = try (0..<eastNodes).map { try FakeNode("east-\($0)", on: loop) }
         self.west = [try FakeNode("west-0", on: loop)]
-        var limits = GatewayLimits()
+        var limits = GatewayLimits.forFakeNodes
         limits.healthInterval = 10_000_000
         limits.idleHealthInterval = 10_000_000
-        limits.usesChannels = false
         limits.retryInterval = 10_000_000
         limits.suspectAfter = 40_000_000
         limits.downAfter = 120_000_000

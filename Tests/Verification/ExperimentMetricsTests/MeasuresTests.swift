@@ -365,6 +365,17 @@ import Testing
         #expect(try record.measures().silence?.contains("affected no client") == true)
     }
 
+    @Test("the hits of a request fault are no outages of their own") func hits() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("request throttle on music", from: 1_000, until: 5_000)
+        let hit = record.history.names.text("f1 throttle us-east-1 PutItem music: not executed")
+        record.history.append(.fault(Remark(hit, time: Record.ms(2_000))))
+        let measures = try record.measures()
+        #expect(measures.outages.map(\.name) == ["f1"])
+        #expect(measures.healedAt == Record.ms(5_000))
+    }
+
     @Test("calm between two outages does not make them better")
     func twoOutages() throws {
         var record = Record()

@@ -63,13 +63,15 @@ import Testing
 
     /// Where two runs parted.
     static func divergence(_ one: [TraceLine], _ other: [TraceLine]) -> String {
+        func text(_ line: TraceLine) -> String {
+            line.rendered((0...(line.peer ?? 0)).map { "n\($0)" })
+        }
         for (left, right) in zip(one, other) where left.hash != right.hash {
-            return
-                "event \(left.sequence) differs:\n  \(left.rendered([]))\n  \(right.rendered([]))"
+            return "event \(left.sequence) differs:\n  \(text(left))\n  \(text(right))"
         }
         guard one.count != other.count else { return "no event differs" }
         let longer = one.count > other.count ? one : other
-        return "one run ends before: " + longer[min(one.count, other.count)].rendered([])
+        return "one run ends before: " + text(longer[min(one.count, other.count)])
     }
 }
 

@@ -53,7 +53,9 @@ import Testing
             var key: KeyName
         }
         var held: [Place: WriteName] = [:]
-        for holding in footage.holdings {
+        // A node that has left the cluster keeps its disk, and has no final state in the history.
+        let states = try #require(footage.moments.last).states
+        for holding in footage.holdings where states[holding.node] != .dead {
             held[Place(node: names[holding.node], key: holding.key)] = holding.write
         }
         var final: [Place: WriteName] = [:]
