@@ -4,7 +4,7 @@ import Simulation
 
 /// `atoll sim --zoo`: every seeded bug, what caught it, and how many seeds that took.
 enum SimZoo {
-    static let seedsMax: UInt64 = 300
+    static let seedsMax: UInt64 = 600
 
     static func run(_ options: SimOptions, _ console: Console) -> Int32 {
         var given = options.given

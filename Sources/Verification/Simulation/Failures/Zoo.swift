@@ -76,10 +76,12 @@ extension Swarm.Given {
     /// A low rate saves time where what clients do to the first table shows nothing.
     private static func needs(of bug: Bug) -> Self {
         switch bug {
-        case .indexEntryLeft, .indexBackfillSkips, .indexRecordedEarly, .localEntryLeft,
+        case .indexEntryLeft, .indexBackfillSkips, .localEntryLeft,
             .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
+        case .indexRecordedEarly:
+            Self(tables: .full, requests: .single, faults: [.silence, .crash, .stall], rate: 100)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
         case .changeHalfMade: Self(tables: .churn, rate: 5).calm
