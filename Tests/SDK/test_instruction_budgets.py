@@ -19,8 +19,8 @@ import instructions
 from client import ServiceError
 from cluster import table_definition
 
-REQUEST_BUDGETS = {"GetItem": 54_000, "PutItem": 100_000}
-EVENT_BUDGET = 10_500
+REQUEST_BUDGETS = {"GetItem": 50_000, "PutItem": 78_000}
+EVENT_BUDGET = 7_800
 REQUESTS_PER_ROUND = 200
 
 

@@ -80,8 +80,7 @@ extension Swarm.Given {
             .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
-        case .indexRecordedEarly:
-            Self(tables: .full, requests: .single, faults: [.silence, .crash, .stall], rate: 100)
+        case .indexRecordedEarly: .indexed([.silence, .crash, .stall], rate: 100)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
         case .changeHalfMade: Self(tables: .churn, rate: 5).calm
@@ -93,8 +92,8 @@ extension Swarm.Given {
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
         case .poisonKept: Self(.poison)
-        case .callWithoutLease: Self(tables: .full, requests: .single, faults: [.freeze])
-        case .callAfterStall: Self(tables: .full, requests: .single, faults: [.fullDisk], rate: 500)
+        case .callWithoutLease: .indexed([.freeze])
+        case .callAfterStall: .indexed([.fullDisk], rate: 500)
         case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
@@ -103,10 +102,9 @@ extension Swarm.Given {
         case .writeIgnoresMark, .commitOfAnother, .successBeforeCommits, .absentKeyUnprotected,
             .tokenForgotten, .readMixesMoments:
             Self(requests: .transactions)
-        case .decisionUnsaved, .recoveryDecides:
-            Self(requests: .transactions, faults: [.stall, .silence])
-        case .decidedTwice: Self(requests: .transactions, faults: [.stall])
-        case .snapshotWithoutMarks: Self(requests: .transactions, faults: [.wipe])
+        case .decisionUnsaved, .recoveryDecides: .transactional([.stall, .silence])
+        case .decidedTwice: .transactional([.stall])
+        case .snapshotWithoutMarks: .transactional([.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
         case .copyCountedEarly: Self(faults: [.wipe])
         case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
@@ -145,6 +143,14 @@ extension Swarm.Given {
             .acknowledgedBeforeSync, .newSegmentUnsynced:
             Self(tables: .swarm)
         }
+    }
+
+    private static func indexed(_ faults: [FaultKind], rate: UInt64? = nil) -> Self {
+        Self(tables: .full, requests: .single, faults: faults, rate: rate)
+    }
+
+    private static func transactional(_ faults: [FaultKind]) -> Self {
+        Self(requests: .transactions, faults: faults)
     }
 
     private static var scarce: Self {
