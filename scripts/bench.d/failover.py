@@ -130,7 +130,7 @@ def run(settings):
     for violation in load.violations[:10]:
         print(f"    {violation}")
     targets = Targets()
-    targets.below("unavailability after kill -9 of the leader, p50", median(longest), 1, "s")
+    targets.below("unavailability after kill -9 of the leader, p50", median(longest), 0.5, "s")
     targets.at_most("reads that went back in time", len(load.violations), 0, "", 0)
     targets.at_most("acknowledged increments lost", lost, 0, "", 0)
     return {

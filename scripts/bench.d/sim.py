@@ -10,7 +10,7 @@ from figures import Targets, table
 CURVE = {10: 120, 30: 120, 100: 120, 300: 60, 1000: 30, 3000: 10, 10000: 4}
 # The target speed-up at 100 operations per second, by percentage of reads.
 SPEED_UPS = {95: 900, 50: 400}
-BIG = "20x50"
+BIG, QUICK_BIG = "20x50", "6x12"
 
 
 def simulate(binary, shape, rate, seconds, reads):
@@ -57,11 +57,12 @@ def run(settings):
     for reads, wanted in SPEED_UPS.items():
         best = results[f"{reads} % reads, 100/s"]["speedUp"]
         targets.at_least(f"sim: speed-up at 100/s, {reads} % reads", best, wanted, "x", 0)
-    settings.progress(f"sim: {BIG}, a thousand nodes")
-    big = simulate(settings.binary, BIG, 20, 1, 95)
+    shape = BIG if settings.share == 1 else QUICK_BIG
+    settings.progress(f"sim: {shape}")
+    big = simulate(settings.binary, shape, 20, 1, 95)
     per_node = big["residentBytes"] / big["nodes"]
-    results["big"] = {"shape": BIG, "residentBytesPerNode": per_node, **figures_of(big)}
-    print(f"  {BIG}: {big['nodes']} nodes, {per_node / 1e3:,.0f} kB a node, "
+    results["big"] = {"shape": shape, "residentBytesPerNode": per_node, **figures_of(big)}
+    print(f"  {shape}: {big['nodes']} nodes, {per_node / 1e3:,.0f} kB a node, "
           f"{big['virtualNanoseconds'] / 1e9:.1f} virtual seconds in "
           f"{big['processorNanoseconds'] / 1e9:.1f} s, {big['events']:,} events")
     return results, targets, time.monotonic() - started
