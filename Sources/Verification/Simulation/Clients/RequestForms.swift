@@ -1,6 +1,7 @@
 import DataModel
 import DynamoAPI
 import NodeCore
+import Primitives
 
 /// The requests of simulated clients: items with a key `p` (and `r` under it), the write's unique
 /// name `w`, a counter `n` that updates add to, and what indexes and the time to live look at.
@@ -43,15 +44,8 @@ struct RequestForms {
 
     /// Returns a name such as `w17`; string interpolation is several times slower.
     static func writeName(_ id: UInt64) -> [UInt8] {
-        var digits = 1
-        var rest = id
-        while rest >= 10 { (rest, digits) = (rest / 10, digits + 1) }
-        var name = [UInt8](repeating: UInt8(ascii: "w"), count: 1 + digits)
-        rest = id
-        for index in (1...digits).reversed() {
-            name[index] = UInt8(ascii: "0") + UInt8(rest % 10)
-            rest /= 10
-        }
+        var name = [UInt8(ascii: "w")]
+        DecimalText.append(UInt(id), to: &name)
         return name
     }
 
