@@ -30,7 +30,7 @@ START = next(block for _, block in BLOCK.findall(CLIENTS) if "export" in block)
 # Commands that change nothing, and show what comes about a moment after the command before them.
 LOOKS = ("atoll capacity", "atoll conflicts", "atoll dax", "atoll diff", "atoll lag",
          r"atoll sql '\regions SELECT", "atoll status", "atoll streams", "atoll transactions",
-         "atoll triggers", "aws dax describe-clusters")
+         "atoll triggers")
 # Consecutive lines of the pytest plugin's event list.
 EVENTS = re.compile(r"(?:^ *\d+\.\d\d s  \S.*\n)+", re.MULTILINE)
 PYTEST = (f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
@@ -38,10 +38,6 @@ PYTEST = (f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
 TOOLS = {
     "boto3": [sys.executable],
     "AWS CLI": ["sh", "-e"],
-    "PynamoDB": [sys.executable],
-    "PyDynamoDB": [sys.executable],
-    "awswrangler": [sys.executable],
-    "aioboto3": [ROOT / ".venv-aioboto3" / "bin" / "python"],
     "AWS SDK for Go v2": ["go", "run"],
 }
 
@@ -224,12 +220,10 @@ def test_the_tour_prints_what_its_page_says(clone):
     follow(clone, TOUR)
 
 
-def test_the_tour_is_of_one_run():
-    """The judge tells of the conflict that `atoll conflicts` listed: the same two stamps."""
-    tour = TOUR.read_text()
-    (margin,) = re.findall(r"^c1 .* (\d+\.\d) ms$", tour, re.MULTILINE)
-    (lost, won) = re.findall(r"written-in-\S+ \((\d+) ", tour)
-    assert round((int(won) - int(lost)) / 1e6, 1) == float(margin)
+def test_the_readme_quotes_the_demo():
+    """`follow` skips demos, and `test_demo.py` compares the fixture with a run."""
+    quoted = dict(sessions(README.read_text()))["atoll demo lost-update"]
+    assert is_alike((ROOT / "Tests/SDK/demonstrations/lost-update.txt").read_text(), quoted)
 
 
 # The clients

@@ -28,12 +28,10 @@ UNTRIED = {
         "campaigns": ["scripts/campaign --seeds", "scripts/campaign cut.yaml",
                       "scripts/campaign --explore"],
         "scale": ["atoll sim --scale"]},
-    "installs from the internet": {"testing": ["pip install"], "tour": ["export PATH"]},
     "needs other machines, Kubernetes, Docker or systemd": {
         "hosts": ["openssl rand -hex 32  ", "openssl rand -hex 32 | kubectl",
                   "atoll topology export three-regions", "atoll topology export far.yaml"]},
     "needs S3": {"exports": ["awswrangler.s3"]},
-    "needs a project of the reader's": {"testing": ["with-atoll -- npm test"]},
     "is a form with blanks": {
         "exports": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
         "security": ['{"root"']},
@@ -49,8 +47,6 @@ ELSEWHERE = {
 # These files say what tests expect, and the block is a part of it.
 QUOTED = {
     "Verification/CheckersTests/AnomalyTests.swift": {"histories": ["t/k in us-east-1"]},
-    "Verification/CheckersTests/TransactionAnomalyTests.swift": {"histories": ["us-east-1: fractured"]},
-    "CLI/TopUITests/Screens/cut.txt": {"dashboard": [" three-regions"]},
 }
 
 Block = collections.namedtuple("Block", "page kind text")
@@ -146,7 +142,6 @@ SMALL = "atoll up two-small"
 ORDERS = f"{SMALL}; atoll table create orders.json"
 # What a page takes for granted before its commands, and before its Python.
 BEFORE = {
-    "backups": ORDERS,
     "campaigns": f"""mkdir night; PYTHONPATH={ROOT}/scripts/campaign.d python3 -Bc \
         'import results; print(results.SCHEMA)' | sqlite3 night/results.db""",
     "capacity": f"""{SMALL}; atoll table create orders.json --regions us-east-1
@@ -158,11 +153,9 @@ BEFORE = {
     "fis": f"{SMALL}; export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB",
     "imports": ORDERS,
     "metrics": SMALL,
-    "dashboard": SMALL,
     "vectors": SMALL,
 }
 IMPORTED = {
-    "backups": "import boto3, time\ndb = boto3.client('dynamodb')\n",
     "capacity": "import boto3\n",
     "failover": "import boto3\n",
     "snapshots": "import pytest\ndef load_the_catalogue(table): pass\n",

@@ -58,3 +58,10 @@ def test_the_index_has_every_page():
     index = DOCS / "README.md"
     listed = {DOCS / link.partition("#")[0] for link in links(index.read_text())}
     assert listed == set(PAGES) - {README, index}
+
+
+def test_user_pages_need_no_sources():
+    """The wheel has no Sources or Tests. The compatibility page also addresses contributors."""
+    pages = [page for page in PAGES if "internals" not in page.parts]
+    pointing = {page.stem for page in pages if re.search(r"\b(Sources|Tests)/", page.read_text())}
+    assert pointing <= {"compatibility"}
