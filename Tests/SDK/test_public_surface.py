@@ -3,12 +3,13 @@
 import hashlib
 
 import pytest
-from surface import FOLDER, entry, missing, names, promised, tour
+from surface import FOLDER, entry, missing, names, openapi, promised, tour
 
 # The list of a release never changes. New entries belong in unreleased.txt.
 RELEASES = {
     "5563df2": "45f298c8ce5939c26339953e494860653bcead222047b2de36da42fb10e54249",
     "be2ffc7d": "1708f6484398f63160c9c1aae3f63942e8525a5f03ddc6dc73d95772b3a9ba8a",
+    "1d7b5777": "43ee040144d9f1b0b706e817b1315bb53d12b74823620837a36ae48019da88fc",
 }
 PROBES = {
     ("command", "option", "arguments", "documented exit"): lambda: names.commands(
@@ -16,7 +17,18 @@ PROBES = {
     ),
     ("key", "name"): names.keys,
     ("python",): names.plugin,
-    ("json", "value", "exit", "status", "route", "metric", "label"): tour.observe,
+    (
+        "json",
+        "value",
+        "exit",
+        "status",
+        "route",
+        "openapi",
+        "metric",
+        "label",
+        "variable",
+        "file",
+    ): tour.observe,
 }
 
 
@@ -55,4 +67,22 @@ def test_removed_retyped_and_renamed_json_is_detected():
         entry("json", "x", ".rows[].gone", "null"),
         entry("json", "x", ".rows[].time", "number"),
         entry("value", "x", ".rows[].kind", "pause"),
+    ]
+
+
+def test_incompatible_changes_of_the_openapi_description_are_detected():
+    def entries(name, required, **properties):
+        schema = {"type": "object", "properties": properties, "required": required}
+        body = {"content": {"application/json": {"schema": {"$ref": f"#/schemas/{name}"}}}}
+        operation = {"operationId": "postX", "requestBody": body, "responses": {}}
+        return openapi.entries({"paths": {"/x": {"post": operation}}, "schemas": {name: schema}})
+
+    text = {"type": "string"}
+    before = entries("Old", [], gone=text, kind=text | {"enum": ["a", "b"]}, size=text)
+    after = entries("New", ["size"], new=text, kind=text | {"enum": ["a", "c"]}, size=text)
+    assert missing(before, after) == [
+        entry("openapi", "POST /x", "request.gone", "optional"),
+        entry("openapi", "POST /x", "request.gone", "string"),
+        entry("openapi", "POST /x", "request.kind", "= b"),
+        entry("openapi", "POST /x", "request.size", "optional"),
     ]

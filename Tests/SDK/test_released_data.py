@@ -5,23 +5,25 @@ import resource
 import shutil
 import subprocess
 import sys
-import tarfile
 import time
 import zlib
 
 import pytest
 from conftest import BINARY, Cluster, wait_until
-from released_data import (
+from released_archives import unpack
+from released_clusters import order_key, put_order
+from released_contents import (
     EU,
-    FIXTURES,
+    OHIO,
     US,
     contents,
-    order_key,
-    put_order,
     scan,
     stream_records,
     table_contents,
+    without_new_fields,
 )
+from released_format_17 import features, searches, wait_until_recovered, wait_until_settled
+from released_local import Local
 
 
 class Released(Cluster):
@@ -31,9 +33,7 @@ class Released(Cluster):
         self.expected = None
         self.log_start = 0
         super().__init__("two-small")
-        with tarfile.open(FIXTURES / f"{name}.tar.xz") as archive:
-            archive.extractall(self.directory)
-        self.expected = json.loads((self.directory / "expected.json").read_text())
+        self.expected = unpack(name, self.directory)
         self.home = self.cluster_directory
         self.original = self.files("nodes")
         if self.home.name != "two-small":
@@ -74,11 +74,11 @@ class Released(Cluster):
 
 @pytest.fixture
 def released(cluster_factory):
-    def unpack(name="5563df2-stopped"):
+    def make(name="5563df2-stopped"):
         cluster_factory.clusters.append(Released(name))
         return cluster_factory.clusters[-1]
 
-    return unpack
+    return make
 
 
 @pytest.mark.parametrize("ending", ["stopped", "killed"])
@@ -257,3 +257,50 @@ def test_be2ffc7d_history(released):
     checks = {check["check"]: (check["verdict"], check["judged"]) for check in now["checks"]}
     for check in then["checks"]:
         assert checks[check["check"]] == (check["verdict"], check["judged"])
+
+
+def assert_has_format_17_features(cluster):
+    wait_until_recovered(cluster)
+    assert contents(cluster) == cluster.expected["tables"]
+    then = cluster.expected["features"]
+    assert without_new_fields(features(cluster), then) == then
+
+
+def test_1d7b5777_tables_and_backup(released):
+    cluster = released("1d7b5777")
+    cluster.start()
+    assert_has_format_17_features(cluster)
+
+    # The remaining replicas still replicate, and the departed one receives nothing.
+    cluster.put("left", US, "after")
+    cluster.wait_for_item("left", OHIO, "after", {})
+    assert cluster.get("left", EU, "after") is None
+    cluster.client(US).restore_table_from_backup(
+        TargetTableName="restored", BackupArn=cluster.expected["backup"]
+    )
+    wait_until_settled(cluster)
+    then = cluster.expected["features"][f"{US}/vectors"]["searches"]
+    assert without_new_fields(searches(cluster, US, "restored"), then) == then
+
+    # A vector index still follows the writes of another region.
+    cluster.client(US).delete_item(TableName="vectors", Key={"pk": {"S": "0"}})
+    wait_until(lambda: '"pk": {"S": "0"}' not in json.dumps(searches(cluster, EU, "vectors")))
+
+
+def test_1d7b5777_snapshot_file(released):
+    cluster = released("1d7b5777")
+    shutil.rmtree(cluster.directory / ".atoll")
+    cluster.start("--snapshot", "./saved.snapshot")
+    assert_has_format_17_features(cluster)
+
+
+def test_1d7b5777_folder_of_atoll_local(tmp_path):
+    expected = unpack("1d7b5777-local", tmp_path)["databases"]
+    with Local(BINARY, tmp_path) as local:
+        # In reverse, because the first request would claim the main database if it had no owner.
+        for owner, then in reversed(expected.items()):
+            assert without_new_fields(local.contents(owner), then) == then
+            local.client(owner).put_item(TableName="things", Item={"pk": {"S": "after"}})
+    with Local(BINARY, tmp_path, "-sharedDb", "-optimizeDbBeforeStartup") as local:
+        items = local.contents("another/local")["things"]["items"]
+        assert items == [{"pk": {"S": "after"}}, *expected["first/local"]["things"]["items"]]

@@ -61,6 +61,7 @@ FILES = [
     ("scaling experiment", "run", "scaling: {min: 1, max: 2, target: 70%}", SCALING_PLACES),
 ]
 ARGUMENT_PLACES = ["topology show", "run", "sim --faults", "sim --bug", "sim --situation", "agree"]
+ARGUMENT_PLACES += ["explore --effect", "explore --scope", "explore --consistency"]
 PUBLIC_CLASSES = {"Atoll", "AtollError", "Cluster", "Fault"}
 
 

@@ -7,18 +7,21 @@ import contextlib
 import json
 import re
 import shlex
+import tempfile
 import urllib.error
 import urllib.request
 
 from conftest import Cluster, regions_text, wait_until
 
-from . import entry
+from . import entry, openapi, programs
 
 EAST, WEST = "us-east-1", "eu-west-1"
 TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", type(None): "null"}
 ENUMERATIONS = ("kind", "loserKind", "relation", "result", "verdict", "check", "standing")
+ENUMERATIONS += ("class", "effect")
 # The content of these fields depends on timing or is user data.
 OPAQUE = ("events", "moments", "key", "item", "loserItem", "missing", "leaderless", "hottestKeys")
+OPAQUE += ("body",)
 
 PAUSED = """
 1 diff orders --wait 0s --json
@@ -27,6 +30,12 @@ PAUSED = """
 200 GET /v1/diff?table=orders&waitMs=0&among=us-east-1,eu-west-1
 0 faults --json
 200 GET /v1/faults
+0 pending --table orders --from us-east-1 --to eu-west-1 --json
+200 GET /v1/pending?table=orders&source=us-east-1&destination=eu-west-1&limit=1
+0 deliver --next --table orders --json
+200 POST /v1/deliver {"all": true, "table": "orders"}
+1 deliver --next --table orders
+1 deliver
 0 heal f1 --json
 """
 REPORTS = """
@@ -85,6 +94,9 @@ REPORTS = """
 200 POST /v1/route {"region": "eu-west-1", "on": true}
 200 POST /v1/dax/flush {"region": "eu-west-1", "table": "orders"}
 200 POST /v1/streams/roll {"table": "orders", "region": "us-east-1"}
+0 tables --json
+200 GET /v1/tables
+200 POST /v1/item {"table": "orders", "key": {"pk": {"S": "k"}}}
 0 trigger remove cat --json
 0 backup delete first --json
 0 backup off orders --json
@@ -104,8 +116,32 @@ FAULTS = """
 1 fault kill nowhere
 1 verify absent
 2 diff absent
+"""
+# Faults are numbered in the order of the tour, and entries name them. Add new faults at the end.
+REQUEST_FAULT = """
+0 fault request --effect lost-response --operation PutItem --table orders --nth 1 --json
+200 POST /v1/dynamodb PUT_ITEM
+0 faults --json
+200 GET /v1/faults/f5
+0 requests --table orders --region us-east-1 --limit 1 --json
+200 GET /v1/requests?after=0&limit=1&table=orders&region=us-east-1
+200 GET /v1/requests/metrics?last=300
+0 heal f5 --json
+200 POST /v1/faults {"kind": "request", "effect": "throttle", "operations": ["PutItem"], "nth": 1}
+200 POST /v1/dynamodb PUT_ITEM
+200 DELETE /v1/faults/f6
+404 GET /v1/faults/f99
+200 POST /v1/faults/parse {"words": ["kill", "eu-west-1", "--for", "5s"]}
+1 fault request --effect lost-response --operation GetItem
+1 local -inMemory -port GATEWAY
 0 down
 """
+PUT_ITEM = {
+    "region": EAST,
+    "operation": "PutItem",
+    "request": {"TableName": "orders", "Item": {"pk": {"S": "k"}}},
+    "asClient": True,
+}
 STOPPED = """
 1 status
 1 verify
@@ -126,6 +162,13 @@ STOPPED = """
 0 run short.yaml --simulate --json
 1 run short.yaml --simulate --no-shrink --expect "lost > 1000" --json
 1 report --json
+1 tables
+1 requests
+1 pending
+1 deliver --all
+0 local -help
+0 local -version
+2 local -inMemory -dbPath .
 """
 SECURED = """
 0 key add alice
@@ -134,6 +177,14 @@ SECURED = """
 0 key remove alice
 200 POST /v1/shutdown {}
 """
+PROGRAMS = """
+7 exec local -- sh -c "env >variables; exit 7"
+127 exec local -- absent
+2 exec local
+1 explore --effect lost-response --timeout 5m --json -- python3 -m pytest
+2 explore --json -- true
+"""
+ACCEPT = "0 explore --replay finding.json --accept --timeout 5m --json"
 EXPERIMENT = """\
 topology: two-small
 load: {us-east-1: 20/s, eu-west-1: 20/s}
@@ -172,10 +223,12 @@ def steps(cluster, script):
     for line in script.strip().splitlines():
         expected, step = line.split(" ", 1)
         if step[0].isupper():
-            status, output = request(cluster, *step.split(" ", 2))
+            words = step.replace("PUT_ITEM", json.dumps(PUT_ITEM)).split(" ", 2)
+            status, output = request(cluster, *words)
             kind, source, errors = "status", re.match(r"\w+ [\w/]+", step)[0], ""
         else:
-            words = shlex.split(step.replace("GATEWAY", str(8000 + cluster.offset)))
+            port = str(8000 + cluster.offset) if "GATEWAY" in step else ""
+            words = shlex.split(step.replace("GATEWAY", port))
             done = cluster.atoll(*words, check=False)
             status, output, errors = done.returncode, done.stdout, done.stderr
             kind, source = "exit", " ".join(words[:2]).split(" --")[0]
@@ -193,6 +246,7 @@ def routes_and_metrics(cluster):
             path, _, query = target.partition("?")
             yield entry("route", method, path)
             yield from (entry("route", method, path, key) for key in re.findall(r"(\w+)=", query))
+    yield from openapi.entries(json.loads(request(cluster, "GET", "/v1/openapi.json")[1]))
     page = request(cluster, "GET", "/metrics")[1]
     for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", page, re.MULTILINE):
         yield entry("metric", name, kind)
@@ -227,9 +281,27 @@ def global_table(cluster):
     yield from steps(cluster, REPORTS)
     yield from routes_and_metrics(cluster)
     yield from steps(cluster, FAULTS)
+    yield from steps(cluster, REQUEST_FAULT)
     (cluster.directory / "short.yaml").write_text(EXPERIMENT)
     (cluster.directory / "memory.yaml").write_text(regions_text(EAST, durability="memory"))
     yield from steps(cluster, STOPPED)
+
+
+def own_clusters(project):
+    """The commands that start a cluster for a user's program."""
+    project.write({"shop.py": programs.SHOP, "test_shop.py": programs.TESTS})
+    yield from steps(project, PROGRAMS)
+    variables = (project.folder / "variables").read_text()
+    for name in re.findall(r"^(AWS_\w+|ATOLL_DIR)=", variables, re.MULTILINE):
+        yield entry("variable", "exec", name)
+    findings = project.folder / ".atoll" / "findings"
+    yield from (entry("file", "explore", path.name) for path in findings.glob("*.*ml"))
+    next(findings.glob("*.json")).rename(project.folder / "finding.json")
+    yield from steps(project, ACCEPT)
+    yield from (entry("file", "explore", path.name) for path in project.folder.glob("*.txt"))
+    yield entry(
+        "exit", "pytest --atoll", project.run("python3", "-m", "pytest", "--atoll").returncode
+    )
 
 
 def observe():
@@ -240,4 +312,6 @@ def observe():
         found = set(global_table(cluster))
     text = regions_text(EAST, security="{signatures: checked, policies: enforced}")
     with contextlib.closing(Cluster(text=text)) as cluster:
-        return found | set(steps(cluster, SECURED))
+        found.update(steps(cluster, SECURED))
+    with tempfile.TemporaryDirectory(prefix="atoll-test-") as folder:
+        return found | set(own_clusters(programs.Project(folder)))
