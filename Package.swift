@@ -38,7 +38,7 @@ let cold: Set = [
     "ClusterFiles", "ClusterReports", "ControlAPI", "DaxControl", "Demos", "DeployManifests",
     "Explore", "FISService", "FaultModel", "Faults", "KMSService", "Migration", "Pricing",
     "SQLShell", "SecurityCommands", "SimCommands", "SnapshotCommands", "Supervisor",
-    "TableTemplates", "TopUI",
+    "TableTemplates", "TemporaryClusters", "TopUI",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -623,6 +623,13 @@ let cli = folder(
             ]
         ),
         module(
+            "TemporaryClusters",
+            [
+                "ClusterFiles", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient",
+                "JSON", "Primitives", "Topology", "UserText",
+            ]
+        ),
+        module(
             "Experiments",
             [
                 "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
@@ -630,7 +637,7 @@ let cli = folder(
                 "DNSFailover", "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics",
                 "FISService", "FaultModel", "HTTP", "HTTPClient", "History", "JSON", "Pricing",
                 "Primitives", "RequestFaults", "SimCommands", "Simulation", "TableTemplates",
-                "Throttling", "Topology", "UserText", "YAML",
+                "TemporaryClusters", "Throttling", "Topology", "UserText", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -638,7 +645,8 @@ let cli = folder(
             "Demos",
             [
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "EventLoop",
-                "Experiments", "HTTPClient", "JSON", "Primitives", "TableTemplates", "Topology",
+                "Experiments", "HTTPClient", "JSON", "Primitives", "TableTemplates",
+                "TemporaryClusters", "Topology",
             ]
         ),
         module("DeployManifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
@@ -646,7 +654,7 @@ let cli = folder(
             "Explore",
             [
                 "ClusterCommands", "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics",
-                "Experiments", "HTTP", "HTTPClient", "JSON", "Primitives", "RequestFaults",
+                "HTTP", "HTTPClient", "JSON", "Primitives", "RequestFaults", "TemporaryClusters",
                 "Topology", "UserText",
             ]
         ),
@@ -719,6 +727,7 @@ let cli = folder(
                 "Primitives", "Replays", "SimCommands", "Simulation", "Topology",
             ]
         ),
+        tests("ExploreTests", ["Explore", "JSON", "RequestFaults"]),
         tests(
             "TableTemplatesTests",
             ["CommandKit", "JSON", "Primitives", "TableTemplates", "UserText"]
@@ -827,3 +836,8 @@ if let chosen = Context.environment["ATOLL_TEST_TARGETS"] {
         target.swiftSettings = testSettings
     }
 }
+
+// Explore's planner and judge are internal, and its tests use them directly.
+package.targets.first { $0.name == "Explore" }?.swiftSettings?.append(
+    .unsafeFlags(["-enable-testing"])
+)

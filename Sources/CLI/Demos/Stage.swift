@@ -8,6 +8,7 @@ import Glibc
 import JSON
 import Primitives
 import TableTemplates
+import TemporaryClusters
 import Topology
 
 /// Where a demonstration plays: its cluster, what people see of it, and the time they get.

@@ -1,4 +1,5 @@
 public import CommandKit
+import TemporaryClusters
 
 /// The commands that run experiments, and show their reports.
 public enum ExperimentCommands {

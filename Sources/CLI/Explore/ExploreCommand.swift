@@ -1,7 +1,7 @@
 public import CommandKit
-import Experiments
 import Glibc
 import JSON
+import TemporaryClusters
 import Topology
 import UserText
 

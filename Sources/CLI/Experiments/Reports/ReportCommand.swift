@@ -3,6 +3,7 @@ import EventLoop
 import ExperimentMetrics
 import Glibc
 import JSON
+import TemporaryClusters
 import Topology
 
 /// `atoll report`: a report again from a run that was kept, or of a cluster that was broken by

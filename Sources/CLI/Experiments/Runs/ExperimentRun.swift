@@ -6,6 +6,7 @@ import Glibc
 import JSON
 import Primitives
 import TableTemplates
+import TemporaryClusters
 import Topology
 
 /// Runs an experiment on a real cluster, and leaves a record to measure.

@@ -4,6 +4,7 @@ import EventLoop
 import ExperimentMetrics
 import JSON
 import Primitives
+import TemporaryClusters
 import UserText
 
 /// Shows on the cluster's page how an experiment stands: what is expected, and what it is so far.

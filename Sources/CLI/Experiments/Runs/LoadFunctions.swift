@@ -2,6 +2,7 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import Primitives
+import TemporaryClusters
 
 /// Functions that the table of a load calls, and whether functions have got everything.
 @MainLoop struct LoadFunctions {

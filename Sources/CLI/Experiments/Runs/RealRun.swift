@@ -6,6 +6,7 @@ import Glibc
 import JSON
 import Primitives
 import SimCommands
+import TemporaryClusters
 import Topology
 
 /// Runs an experiment on real processes and measures its record.

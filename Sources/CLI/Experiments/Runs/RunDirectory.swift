@@ -1,6 +1,7 @@
 public import CommandKit
 import Glibc
 public import JSON
+import TemporaryClusters
 import UserText
 
 /// Where a run leaves what it found: `.atoll/runs/NAME-N/`.
@@ -106,18 +107,8 @@ public struct RunDirectory: Sendable {
     }
 
     /// One that nobody keeps.
-    public static func temporary(_ name: String = "demo") throws(ClusterError) -> RunDirectory {
-        let wish = getenv("TMPDIR").map { String(cString: $0) } ?? ""
-        let parent = wish.isEmpty ? "/tmp" : Files.absolute(wish)
-        var path = Array("\(parent)/atoll-\(name)-XXXXXX".utf8CString)
-        guard mkdtemp(&path) != nil else {
-            throw ClusterError(
-                "cannot create a folder in \(parent): \(String(cString: strerror(errno)))",
-                hint: "Choose another folder: TMPDIR=/path"
-            )
-        }
-        let bytes = path.dropLast().map { UInt8(bitPattern: $0) }
-        return RunDirectory(name: name, number: 0, path: String(decoding: bytes, as: UTF8.self))
+    public static func temporary() throws(ClusterError) -> RunDirectory {
+        RunDirectory(name: "demo", number: 0, path: try Files.createTemporaryDirectory("demo"))
     }
 
     /// `lose-a-region-3`.

@@ -1,6 +1,7 @@
 import ClusterFiles
 import CommandKit
 import EventLoop
+import TemporaryClusters
 import Topology
 
 /// The variables of what a run starts.

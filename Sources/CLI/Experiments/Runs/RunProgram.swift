@@ -1,6 +1,7 @@
 public import CommandKit
 public import EventLoop
 import Glibc
+import TemporaryClusters
 public import Topology
 
 /// A command that a run started, with everything that it starts itself.
@@ -51,7 +52,7 @@ public import Topology
     ) throws(ClusterError) {
         let path = environment["PATH"] ?? ""
         let words = isLine ? ["/bin/sh", "-c", Self.script(words[0], path, directory)] : words
-        guard Self.isThere(words[0], path, directory) else {
+        guard Files.isProgram(words[0], searchPath: path, directory: directory) else {
             throw ClusterError(
                 "cannot start \(words[0]): there is no such program",
                 hint: "Name a program on the PATH, or a file: -- ./test.sh"
@@ -89,17 +90,8 @@ public import Topology
     private static func script(_ line: String, _ path: String, _ directory: String) -> String {
         let first = String(line.prefix { !$0.isWhitespace })
         let isSingle = !line.contains { ";&|\n".contains($0) } && !first.contains("=")
-        return isSingle && self.isThere(first, path, directory)
+        return isSingle && Files.isProgram(first, searchPath: path, directory: directory)
             ? "exec \(line)" : "trap 'exit $?' INT TERM; \(line)"
-    }
-
-    /// Whether `word` names an executable file, on the search path or relative to `directory`.
-    nonisolated static func isThere(_ word: String, _ path: String, _ directory: String) -> Bool {
-        let folders = path.split(separator: ":", omittingEmptySubsequences: false)
-        let files =
-            word.contains("/") ? [word] : folders.map { $0.isEmpty ? word : "\($0)/\(word)" }
-        return files.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
-            .contains { access($0, X_OK) == 0 && !Files.isDirectory($0) }
     }
 
     /// Nil while it runs.

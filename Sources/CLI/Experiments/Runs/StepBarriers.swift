@@ -3,6 +3,7 @@ import ControlAPI
 import EventLoop
 import Glibc
 import Primitives
+import TemporaryClusters
 
 /// Makes the gateway hold the requests at which steps begin, and follows its count of requests.
 ///

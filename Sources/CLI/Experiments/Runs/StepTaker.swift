@@ -4,6 +4,7 @@ import EventLoop
 import FaultModel
 import JSON
 import Primitives
+import TemporaryClusters
 
 /// Takes the steps of a run, and undoes what they broke.
 ///

@@ -4,6 +4,7 @@ import EventLoop
 import FISService
 import JSON
 import Primitives
+import TemporaryClusters
 
 /// Has a run's cluster carry out a template, by the calls that any client of FIS makes.
 @MainLoop final class TemplateRun {

@@ -6,6 +6,7 @@ import History
 import Primitives
 import SimCommands
 import Simulation
+import TemporaryClusters
 import Topology
 
 /// Runs an experiment in virtual time: the same file, the same figures, a seed for each run.

@@ -1,5 +1,4 @@
 import CommandKit
-import Experiments
 import UserText
 
 extension Report {

@@ -2,11 +2,11 @@ import ClusterCommands
 import CommandKit
 import ControlAPI
 import EventLoop
-import Experiments
 import HTTP
 import JSON
 import Primitives
 import RequestFaults
+import TemporaryClusters
 
 /// Handles the program's requests during one run: records each, and applies the trial's faults.
 ///

@@ -1,7 +1,7 @@
 import CommandKit
 import EventLoop
-import Experiments
 import JSON
+import TemporaryClusters
 import Topology
 
 /// Runs tests one at a time from a clean state, with its own cluster, proxy and program.

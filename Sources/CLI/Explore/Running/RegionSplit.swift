@@ -1,8 +1,8 @@
 import ClusterCommands
 import CommandKit
 import ControlAPI
-import Experiments
 import JSON
+import TemporaryClusters
 
 /// Makes tables global during a run, and holds their replication back until the run has ended.
 @MainLoop final class RegionSplit {

@@ -4,6 +4,7 @@ import ExperimentMetrics
 import JSON
 import Primitives
 import Simulation
+import TemporaryClusters
 
 /// Takes the steps of a run that work on tables, and keeps what they took and found.
 @MainLoop final class Runbook {

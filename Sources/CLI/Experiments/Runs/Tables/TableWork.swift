@@ -4,6 +4,7 @@ public import EventLoop
 import HTTPClient
 public import JSON
 import Primitives
+public import TemporaryClusters
 
 /// Works on whole tables of one region as an operator's scripts do: through the endpoint, and
 /// trying again while that fails.

@@ -7,6 +7,7 @@ import HTTPClient
 import JSON
 import Primitives
 import Simulation
+import TemporaryClusters
 
 extension RuleWatch {
     /// Watches a real cluster, through the endpoints of its regions.

@@ -1,5 +1,5 @@
 import CommandKit
-import Topology
+public import Topology
 
 /// Detects and removes the AWS credentials that a program would inherit.
 extension ClientEnvironment {
@@ -20,13 +20,13 @@ extension ClientEnvironment {
     private static let profileFileBytesMax = 16 << 20
 
     /// Replaces the access key with one that AWS rejects.
-    var withDummyKey: ClientEnvironment {
+    public var withDummyKey: ClientEnvironment {
         self.without("AWS_SESSION_TOKEN").without("AWS_CREDENTIAL_EXPIRATION")
             .setting(["AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"])
     }
 
     /// Disables every source of credentials except the access key in the environment.
-    var withoutCredentialProviders: ClientEnvironment {
+    public var withoutCredentialProviders: ClientEnvironment {
         let names =
             Self.profileVariables + Self.roleVariables + Self.legacyVariables
             + ["AWS_ROLE_ARN", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]
@@ -37,7 +37,7 @@ extension ClientEnvironment {
     }
 
     /// Where an SDK would find credentials that AWS may accept, or nil if there are none.
-    var realCredentialSource: String? {
+    public var realCredentialSource: String? {
         let key = self["AWS_ACCESS_KEY_ID"] ?? ""
         if key.hasPrefix("AKIA") || key.hasPrefix("ASIA") { return "AWS_ACCESS_KEY_ID" }
         // Some SDKs prefer a named profile to a key. The other sources rank below a key.

@@ -1,4 +1,4 @@
-import CommandKit
+public import CommandKit
 import EventLoop
 import Glibc
 import Topology
@@ -7,8 +7,8 @@ import Topology
 ///
 /// The command shares this process's terminal and standard streams. The cluster and its directory
 /// are removed when this process exits, even if it is killed.
-@MainLoop final class ExecCommand {
-    nonisolated static let specification = """
+@MainLoop public final class ExecCommand {
+    public nonisolated static let specification = """
         exec: run a command against a temporary cluster and return its exit status
         [TOPOLOGY]: a file or a built-in name (default three-regions)
         -- COMMAND …: the command; AWS SDKs and atoll find the cluster through its environment
@@ -33,7 +33,8 @@ import Topology
         self.loop = loop
     }
 
-    nonisolated static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+    public nonisolated static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32
+    {
         guard let program = command.program.first else {
             throw UsageError(
                 "\"atoll exec\" needs a command after --",

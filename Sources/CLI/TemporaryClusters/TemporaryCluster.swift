@@ -57,7 +57,9 @@ public import Topology
 
     /// Whether a program can be started with ``variables(keepsCredentials:isWrapped:)``.
     public nonisolated static func canRun(_ program: String) -> Bool {
-        program == "atoll" || RunProgram.isThere(program, ClientEnvironment.current.searchPath, ".")
+        let searchPath = ClientEnvironment.current.searchPath
+        return program == "atoll"
+            || Files.isProgram(program, searchPath: searchPath, directory: ".")
     }
 
     /// The environment in which AWS SDKs and `atoll` use this cluster.
@@ -77,7 +79,7 @@ public import Topology
 
     /// Creates a directory that has `atoll` in its folder `bin`.
     static func makeRoot(_ name: String, on loop: EventLoop) throws(ClusterError) -> String {
-        let root = try RunDirectory.temporary(name).path
+        let root = try Files.createTemporaryDirectory(name)
         self.removeAfterExit(root, on: loop)
         guard mkdir(root + "/bin", 0o755) == 0, symlink(Program.ownPath, root + "/bin/atoll") == 0
         else { throw ClusterError(FileError("write", root + "/bin")) }

@@ -1,24 +1,22 @@
 import ClusterFiles
 public import CommandKit
 public import ControlAPI
-import DNSFailover
 public import EventLoop
-import ExperimentMetrics
 import Glibc
 import HTTP
 import HTTPClient
-import JSON
+public import JSON
 import Primitives
 public import Topology
 import UserText
 
 /// The cluster of a run, its own or one that runs already, through the control API.
 @MainLoop public final class RunCluster {
-    public let state: ClusterState
+    public nonisolated let state: ClusterState
     /// The parts of the record: clients first.
-    let records: [String]
+    public nonisolated let records: [String]
     private let http: HTTPClient
-    private let loop: EventLoop
+    public let loop: EventLoop
     private var process: ChildProcess?
     private var trafficSince: Nanoseconds = 0
 
@@ -37,40 +35,18 @@ import UserText
         self.process = process
     }
 
-    var isOwn: Bool { self.process != nil }
+    public var isOwn: Bool { self.process != nil }
 
     /// Its own cluster has ended, which nobody asked for before the run's end.
-    var isGone: Bool { self.process.map { !ProcessTable.isAlive($0.pid) } ?? false }
+    public var isGone: Bool { self.process.map { !ProcessTable.isAlive($0.pid) } ?? false }
 
     // MARK: One of its own
 
     private static let attemptsMax = 5
     private static let startNanoseconds: UInt64 = 70_000_000_000
 
-    /// Starts a cluster with empty tables on free ports; it ends with this process.
-    ///
-    /// With a record it takes longer to end.
+    /// Starts a cluster that has empty tables, uses free ports and exits with this process.
     public static func start(
-        _ topology: Topology,
-        in directory: RunDirectory,
-        isRecorded: Bool = true,
-        isImmediate: Bool = false,
-        on loop: EventLoop
-    ) async throws(ClusterError) -> RunCluster {
-        let launch = ClusterLaunch(
-            topologyFile: directory.topology,
-            name: topology.name,
-            root: directory.cluster,
-            log: directory.clusterLog,
-            record: directory.record,
-            isRecorded: isRecorded,
-            isImmediate: isImmediate,
-            firstPortOffset: Int(getpid()) % 20 * 500
-        )
-        return try await self.start(topology, launch, on: loop)
-    }
-
-    static func start(
         _ topology: Topology,
         _ launch: ClusterLaunch,
         on loop: EventLoop
@@ -148,7 +124,7 @@ import UserText
     // MARK: One that runs
 
     /// A cluster that somebody started with a record.
-    static func running(
+    public static func running(
         _ name: String?,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
@@ -213,7 +189,7 @@ import UserText
     }
 
     /// Calls a service beside DynamoDB, as the gateway does for a client.
-    func call(
+    public func call(
         _ service: String,
         in region: String,
         _ method: String,
@@ -233,27 +209,27 @@ import UserText
     }
 
     /// Shows a run on the dashboard; returns the HTTP status, or nil without a response.
-    func show(_ progress: SupervisorAPI.ExperimentProgress) async -> Int? {
+    public func show(_ progress: SupervisorAPI.ExperimentProgress) async -> Int? {
         let request = SupervisorAPI.showExperiment
             .request(progress, port: self.port, timeoutMilliseconds: 1_000)
         return try? await self.http.send(request).get().status
     }
 
     /// The number of requests that the gateway has routed, or nil if it does not respond.
-    func requestCount() async -> Int? {
+    public func requestCount() async -> Int? {
         await Self.gatewayStatus(self.state, self.http)?.regions
             .reduce(0) { $0 + Int($1.requests) }
     }
 
     /// Whether it is certain that no request was routed since ``requestCount()`` returned `count`.
-    func isUnused(since count: Int?) async -> Bool {
+    public func isUnused(since count: Int?) async -> Bool {
         // A restarted gateway counts from zero, for example after a snapshot is loaded.
         guard let count, ProcessTable.isAlive(self.state.gatewayPid ?? 0) else { return false }
         return await self.requestCount() == count
     }
 
     /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
-    func isAsked() async -> Bool {
+    public func isAsked() async -> Bool {
         guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
         return status.regions.contains { region in
             (region.lateRequests ?? 0) > 0 || region.nodes.contains { $0.asked > 0 }
@@ -261,18 +237,18 @@ import UserText
     }
 
     /// What it showed in the last seconds, as JSON; nil when it does not tell.
-    func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
+    public func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
         await self.body(SupervisorAPI.film, .init { $0.last = seconds })
     }
 
     /// What its tables are used for counts from now on.
-    func beginTraffic() async {
+    public func beginTraffic() async {
         self.trafficSince = self.loop.now
         _ = try? await self.call(SupervisorAPI.collectUsage, timeoutMilliseconds: 10_000)
     }
 
     /// What its tables were used for, likewise.
-    func traffic() async -> [UInt8]? {
+    public func traffic() async -> [UInt8]? {
         let elapsed = (self.loop.now - self.trafficSince) / 1_000_000
         return await self.body(SupervisorAPI.traffic, .init { $0.lastMs = elapsed })
     }
@@ -285,33 +261,5 @@ import UserText
         let request = route.request(request, port: self.port, timeoutMilliseconds: 10_000)
         let answer = try? await self.http.send(request).get()
         return answer?.status == 200 ? answer?.body : nil
-    }
-
-    /// Waits until health checks have decided on each region by the tables that there are now.
-    func awaitChecks() async throws(ClusterError) {
-        var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
-        for _ in 0...route.threshold {
-            await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
-            route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
-            if route.regions.allSatisfy({ $0.streak == 0 }) { return }
-        }
-    }
-
-    /// Compares the regions once replication has caught up, or after a minute.
-    func compareRegions() async throws(ClusterError) -> SupervisorAPI.Diff.Outcome {
-        try await self.call(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
-    }
-
-    /// What its global endpoint has done lately.
-    func routes() async -> [RouteChange] {
-        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
-        else {
-            return [RouteChange(.forgotten, at: .max)]
-        }
-        let events: [RouteEvent] = status.events.compactMap {
-            guard let kind = RouteEvent.Kind(rawValue: $0.kind) else { return nil }
-            return RouteEvent(at: Instant(nanoseconds: $0.at), kind, $0.region)
-        }
-        return RouteChange.all(of: events)
     }
 }

@@ -1,8 +1,8 @@
-import CommandKit
+public import CommandKit
 
 /// Warnings about a program that may be calling AWS instead of the cluster.
 extension Console {
-    func warnOfRealCredentials(from source: String) {
+    public func warnOfRealCredentials(from source: String) {
         self.error(
             "warning: the program inherits AWS credentials from \(source), so an SDK that ignores "
                 + "AWS_ENDPOINT_URL_DYNAMODB would reach real AWS",
@@ -10,7 +10,7 @@ extension Console {
         )
     }
 
-    func warnOfNoRequests() {
+    public func warnOfNoRequests() {
         self.error(
             "warning: the program exited, and no request reached a region of the cluster",
             hint: "Some SDKs (JavaScript v2, Java v1, Java v2 before 2.28) ignore "

@@ -1,5 +1,5 @@
 /// The settings of an `atoll up` that runs as a child process, with empty tables.
-struct ClusterLaunch {
+public struct ClusterLaunch {
     var topologyFile: String
     var name: String
     /// The cluster's `ATOLL_DIR`.
@@ -8,10 +8,30 @@ struct ClusterLaunch {
     var log: String
     /// The folder for the history, which is written only if `isRecorded` is set.
     var record: String
-    var isRecorded = true
+    var isRecorded: Bool
     var isImmediate: Bool
     /// The offset at which the search for free ports starts.
     var firstPortOffset: Int
+
+    public init(
+        topologyFile: String,
+        name: String,
+        root: String,
+        log: String,
+        record: String,
+        isRecorded: Bool,
+        isImmediate: Bool,
+        firstPortOffset: Int
+    ) {
+        self.topologyFile = topologyFile
+        self.name = name
+        self.root = root
+        self.log = log
+        self.record = record
+        self.isRecorded = isRecorded
+        self.isImmediate = isImmediate
+        self.firstPortOffset = firstPortOffset
+    }
 
     func arguments(portOffset: Int) -> [String] {
         var words = [

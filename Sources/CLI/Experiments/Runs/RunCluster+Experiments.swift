@@ -1,0 +1,63 @@
+public import CommandKit
+import ControlAPI
+import DNSFailover
+public import EventLoop
+import ExperimentMetrics
+import Glibc
+import Primitives
+public import TemporaryClusters
+public import Topology
+
+/// The operations on a cluster that only experiments and demos need.
+extension RunCluster {
+    /// Starts a cluster with empty tables on free ports; it ends with this process.
+    ///
+    /// With a record it takes longer to end.
+    public static func start(
+        _ topology: Topology,
+        in directory: RunDirectory,
+        isRecorded: Bool = true,
+        isImmediate: Bool = false,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        let launch = ClusterLaunch(
+            topologyFile: directory.topology,
+            name: topology.name,
+            root: directory.cluster,
+            log: directory.clusterLog,
+            record: directory.record,
+            isRecorded: isRecorded,
+            isImmediate: isImmediate,
+            firstPortOffset: Int(getpid()) % 20 * 500
+        )
+        return try await self.start(topology, launch, on: loop)
+    }
+
+    /// Waits until health checks have decided on each region by the tables that there are now.
+    func awaitChecks() async throws(ClusterError) {
+        var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        for _ in 0...route.threshold {
+            await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
+            route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+            if route.regions.allSatisfy({ $0.streak == 0 }) { return }
+        }
+    }
+
+    /// Compares the regions once replication has caught up, or after a minute.
+    func compareRegions() async throws(ClusterError) -> SupervisorAPI.Diff.Outcome {
+        try await self.call(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
+    }
+
+    /// What its global endpoint has done lately.
+    func routes() async -> [RouteChange] {
+        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        else {
+            return [RouteChange(.forgotten, at: .max)]
+        }
+        let events: [RouteEvent] = status.events.compactMap {
+            guard let kind = RouteEvent.Kind(rawValue: $0.kind) else { return nil }
+            return RouteEvent(at: Instant(nanoseconds: $0.at), kind, $0.region)
+        }
+        return RouteChange.all(of: events)
+    }
+}
