@@ -56,16 +56,4 @@ import Testing
     @Test("a scenario with backups survives being written to a file") func file() throws {
         try SeedRuns.expectSurvivesFile(1, self.given(.plain, .single))
     }
-
-    @Test(
-        "mistakes are found",
-        arguments: [
-            .archiveCursorEarly, .heirsForgetArchive, .partsCountApart, .watermarkPassesMarks,
-            .lateLoadOverwrites,
-        ] as [Primitives.Bug]
-    )
-    func zoo(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
-        #expect(finding.failure?.source == .restore, "\(bug.name) is not found")
-    }
 }

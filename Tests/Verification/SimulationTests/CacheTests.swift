@@ -27,20 +27,4 @@ import Testing
             try SeedRuns.expectSurvivesFile(seed, self.given(.single))
         }
     }
-
-    @Test(
-        "mistakes are found, each by the check that is meant for it",
-        arguments: [
-            (.cacheFillOverwritesWrite, "older than a write through"),
-            (.cacheLastAnswerWins, "older than a write through"),
-            (.cacheStoresRefusedWrite, "a value that the database never returned"),
-            (.cacheHitRenews, "checker: staleness"),
-            (.cacheAnswersStrongReads, "checker: linearizability"),
-            (.cacheMissesGap, "differs from its primary"),
-        ] as [(Primitives.Bug, String)]
-    )
-    func zoo(bug: Primitives.Bug, catcher: String) {
-        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
-        #expect(finding.catcher.contains(catcher), "\(bug.name): \(finding.catcher)")
-    }
 }

@@ -42,13 +42,4 @@ import Testing
     func roundTrip(seed: UInt64) throws {
         try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(20, tables: .churn))
     }
-
-    @Test(
-        "a mistake with tables that regions share is found by the check meant for it",
-        arguments: [.namesakeFed, .changeHalfMade, .scanEndsWithTable] as [Primitives.Bug]
-    )
-    func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
-        #expect(finding.failure?.source == .tables, "\(bug.name): \(finding.catcher)")
-    }
 }

@@ -47,15 +47,4 @@ import Testing
         }
         #expect((15...35).contains(count))
     }
-
-    @Test(
-        "what only they show is found",
-        arguments: [
-            .clockKeepsAhead, .copyCountedEarly, .namesakeConfirmed,
-        ] as [Primitives.Bug]
-    )
-    func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...200, SeedRuns.given(10))
-        #expect(finding.seed != nil, "\(bug.name)")
-    }
 }

@@ -31,14 +31,4 @@ import Testing
             ])
         )
     }
-
-    @Test(
-        "mistakes in moving are found",
-        arguments: [
-            .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain,
-        ] as [Primitives.Bug]
-    )
-    func mistakesAreFound(bug: Primitives.Bug) {
-        #expect(SeedRuns.find(bug, seeds: 1...30, SeedRuns.given(20)).failure?.source == .invariant)
-    }
 }

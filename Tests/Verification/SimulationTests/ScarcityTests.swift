@@ -21,13 +21,4 @@ import Testing
     @Test("a scenario with little capacity survives being written to a file") func file() throws {
         try SeedRuns.expectSurvivesFile(1, self.given(.single))
     }
-
-    @Test(
-        "mistakes are found",
-        arguments: [.throttledWriteHappens, .throttledChangesDropped] as [Primitives.Bug]
-    )
-    func zoo(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
-        #expect(finding.seed != nil, "\(bug.name) is not found")
-    }
 }

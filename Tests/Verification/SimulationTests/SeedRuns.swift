@@ -1,4 +1,3 @@
-import Foundation
 import JSON
 import Primitives
 import Simulation
@@ -18,28 +17,6 @@ enum SeedRuns {
         given.requests = requests
         return given
     }
-
-    /// Begins with the seed that the page names: the search for it would take most of the time.
-    static func find(_ bug: Primitives.Bug, seeds: ClosedRange<UInt64>, _ given: Swarm.Given)
-        -> ZooFinding
-    {
-        let row = self.page.split(separator: "\n").first { $0.hasPrefix("| `\(bug.name)` |") }
-        guard let seed = row.flatMap({ UInt64($0.split(separator: " ")[3]) }) else {
-            Issue.record("Sources/Verification/Simulation/README.md names no seed for \(bug.name)")
-            return Zoo.find(bug, seeds: seeds, given)
-        }
-        let known = Zoo.find(bug, seeds: seed...seed, given)
-        return known.seed == nil ? Zoo.find(bug, seeds: seeds, given) : known
-    }
-
-    private static let page =
-        (try? String(
-            contentsOf: URL(filePath: #filePath).appending(
-                path: "../../../../Sources/Verification/Simulation/README.md"
-            )
-            .standardized,
-            encoding: .utf8
-        )) ?? ""
 
     /// Runs a seed with all checks, none of which may find anything.
     @discardableResult

@@ -13,17 +13,6 @@ import Testing
         try SeedRuns.expectSurvivesFile(1, given)
     }
 
-    @Test(
-        "what only they show is found",
-        arguments: [
-            .logCutUnderSnapshot, .endUnheard, .replicaUnasked, .windowNotShared, .waitsOnlyGrow,
-            .poisonKept, .liftedTakenForDone,
-        ] as [Primitives.Bug]
-    )
-    func mistakesAreFound(bug: Primitives.Bug) {
-        #expect(SeedRuns.find(bug, seeds: 1...200, SeedRuns.given(10)).seed != nil, "\(bug.name)")
-    }
-
     /// Seeds take long to find it.
     @Test("a tombstone that goes by its age is missed after a weekend") func weekend() throws {
         let text = """

@@ -14,10 +14,4 @@ import Testing
             try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(8, requests: .statements))
         }
     }
-
-    @Test("mistakes are found", arguments: [.insertReplaces, .updateCreates] as [Primitives.Bug])
-    func zoo(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
-        #expect(finding.seed != nil, "\(bug.name) is not found")
-    }
 }

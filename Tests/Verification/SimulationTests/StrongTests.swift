@@ -21,18 +21,6 @@ struct StrongTests {
         #expect(plans.contains { $0.dissolvesAt != nil })
     }
 
-    @Test(
-        "mistakes are found",
-        arguments: [
-            .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded,
-            .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock,
-            .catalogDissolvesAlone,
-        ] as [Primitives.Bug]
-    )
-    func zoo(bug: Primitives.Bug) {
-        #expect(SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10)).seed != nil, "\(bug.name)")
-    }
-
     @Test("a seed has one only when it is asked for, and it survives its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {

@@ -39,34 +39,4 @@ import Testing
     func roundTrip(seed: UInt64) throws {
         try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(20, tables: .full))
     }
-
-    @Test(
-        "mistakes with indexes are found by the check that is meant for them",
-        arguments: [
-            .indexEntryLeft, .indexBackfillSkips, .localEntryLeft, .snapshotWithoutEntries,
-        ] as [Primitives.Bug]
-    )
-    func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
-        // The check of indexes, or a recount that looks at them earlier.
-        #expect(finding.catcher.contains("index"), "\(bug.name): \(finding.catcher)")
-    }
-
-    @Test(
-        "mistakes with streams are found by reading them",
-        arguments: [
-            .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry, .shardBeginsLate,
-            .logDroppedBeforeShard, .placeBeforeFunction, .openShardLost,
-            .callWithoutLease, .callAfterStall,
-        ] as [Primitives.Bug]
-    )
-    func streamMistakesAreFound(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
-        #expect(finding.catcher.contains("stream"), "\(bug.name): \(finding.catcher)")
-    }
-
-    @Test("an item that was renewed while it expired is missed") func renewedIsMissed() {
-        let finding = SeedRuns.find(.expiryOfRenewed, seeds: 1...40, SeedRuns.given(10))
-        #expect(finding.seed != nil)
-    }
 }

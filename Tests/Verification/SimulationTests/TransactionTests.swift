@@ -18,16 +18,4 @@ struct TransactionTests {
             try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(8, requests: .transactions))
         }
     }
-
-    @Test(
-        "mistakes are found",
-        arguments: [
-            .writeIgnoresMark, .readMixesMoments, .successBeforeCommits, .absentKeyUnprotected,
-            .tokenForgotten, .decisionUnsaved, .snapshotWithoutMarks,
-        ] as [Primitives.Bug]
-    )
-    func zoo(bug: Primitives.Bug) {
-        let finding = SeedRuns.find(bug, seeds: 1...40, SeedRuns.given(10))
-        #expect(finding.seed != nil, "\(bug.name) is not found")
-    }
 }

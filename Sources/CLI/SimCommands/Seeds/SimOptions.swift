@@ -17,6 +17,8 @@ public struct SimOptions: Sendable {
     var mode = Mode.seeds
     public var first: UInt64 = 1
     var last: UInt64 = 1
+    /// Whether the user chose `first` and `last`.
+    var hasSeeds = false
     /// Only every so many of the seeds, for one of several processes.
     var stride: UInt64 = 1
     var jobs = 1
@@ -275,7 +277,7 @@ public struct SimOptions: Sendable {
                     hint: "A seed is a whole number."
                 )
             }
-            (self.first, self.last) = (seed, seed)
+            (self.first, self.last, self.hasSeeds) = (seed, seed, true)
         }
         guard let text = command.value("--seeds") else { return }
         let parts = text.split(separator: ".", omittingEmptySubsequences: true)
@@ -290,7 +292,7 @@ public struct SimOptions: Sendable {
         guard command.value("--seed") == nil else {
             throw UsageError("--seed and --seeds cannot be combined", hint: "Use only one of them.")
         }
-        (self.first, self.last) = (first, last)
+        (self.first, self.last, self.hasSeeds) = (first, last, true)
     }
 
     private mutating func readChecks(_ text: String) throws(UsageError) {

@@ -7,26 +7,41 @@ enum SimZoo {
     static let seedsMax: UInt64 = 600
 
     static func run(_ options: SimOptions, _ console: Console) -> Int32 {
-        var given = options.given
-        if !options.words.contains("--for") { given.duration = .seconds(20) }
-        let last = options.last > options.first ? options.last : options.first + self.seedsMax - 1
         let bugs = options.bug.map { [$0] } ?? Bug.allCases
         var missed = 0
         for bug in bugs {
             let began = processorSeconds()
-            let finding = Zoo.find(bug, seeds: options.first...last, given)
+            let finding = self.find(bug, options)
             let took = processorSeconds() - began
             let seeds = finding.seed.map { "seed \($0)" } ?? "NOT FOUND"
             console.print(
                 SimOutcome.left(bug.name, 28) + SimOutcome.left(seeds, 11)
                     + SimOutcome.right("\(finding.seedsTried) tried", 10)
                     + SimOutcome.right(SimOutcome.decimal(took, 1) + " s", 9)
-                    + "  " + finding.catcher + self.flags(finding.given, given) + "\n"
+                    + "  " + finding.catcher + self.flags(finding.given, options.given) + "\n"
             )
             if finding.seed == nil { missed += 1 }
         }
         console.print("\(bugs.count - missed) of \(bugs.count) bugs found\n")
         return missed == 0 ? ExitCode.done : ExitCode.failed
+    }
+
+    /// Tries the bug's known seed unless the user chose seeds, and searches if that fails.
+    private static func find(_ bug: Bug, _ options: SimOptions) -> ZooFinding {
+        var given = options.given
+        let hasDuration = options.words.contains("--for")
+        var seedsTried = 0
+        if !options.hasSeeds {
+            if !hasDuration { given.duration = Bug.knownSeedDuration }
+            let known = Zoo.find(bug, seeds: bug.knownSeed...bug.knownSeed, given)
+            if known.seed != nil { return known }
+            seedsTried = known.seedsTried
+        }
+        if !hasDuration { given.duration = .seconds(20) }
+        let last = options.last > options.first ? options.last : options.first + self.seedsMax - 1
+        var finding = Zoo.find(bug, seeds: options.first...last, given)
+        finding.seedsTried += seedsTried
+        return finding
     }
 
     /// What a seed needs beside what was asked for, to be run again by itself.

@@ -1,0 +1,63 @@
+"""Mutation tests: the simulation's checks find every bug that can be injected into the core."""
+
+import os
+import re
+import subprocess
+
+import pytest
+from conftest import BINARY, report_retry
+from surface.names import UNKNOWN, alternatives, atoll
+
+BUGS = alternatives(atoll("sim", "--bug", UNKNOWN))
+# Some checks exist for particular bugs. Another check must not hide that one of them is broken.
+BUGS_BY_CHECK = {
+    "index": "index-entry-left index-backfill-skips local-entry-left snapshot-without-entries",
+    "stream": """stream-misses-remote stream-forgotten-by-leader stream-misses-expiry
+        shard-begins-late log-dropped-before-shard place-before-function open-shard-lost
+        call-without-lease call-after-stall""",
+    "^invariant:": """votes-before-learning old-copy-dropped-early demoted-before-promoted
+        name-used-again""",
+    "^tables:": "namesake-fed change-half-made scan-ends-with-table",
+    "^restore:": """archive-cursor-early heirs-forget-archive parts-count-apart
+        watermark-passes-marks late-load-overwrites""",
+    "older than a write through": "cache-fill-overwrites-write cache-last-answer-wins",
+    "a value that the database never returned": "cache-stores-refused-write",
+    "^checker: staleness": "cache-hit-renews",
+    "^checker: linearizability": "cache-answers-strong-reads",
+    "differs from its primary": "cache-misses-gap",
+}
+CHECKS = {bug: check for check, bugs in BUGS_BY_CHECK.items() for bug in bugs.split()}
+ROW = re.compile(r"\S+ +seed (?P<seed>\d+) +(?P<tried>\d+) tried +[\d.]+ s  (?P<check>.*)")
+
+
+def zoo(bug, *options):
+    # Simulations allocate a lot, which is faster with mimalloc.
+    return subprocess.run(
+        [BINARY, "sim", "--zoo", "--bug", bug, *options],
+        env=dict(os.environ, LD_PRELOAD="libmimalloc.so.2"),
+        capture_output=True,
+        text=True,
+        timeout=1800,
+    )
+
+
+def test_the_list_of_bugs_is_complete():
+    assert len(BUGS) >= 106 and set(CHECKS) < set(BUGS)
+
+
+@pytest.mark.parametrize(("seeds", "tried"), [([], 1 + 600), (["--seeds", "1..2"], 2)])
+def test_a_search_follows_the_known_seed_unless_seeds_are_given(seeds, tried):
+    # These runs send no PartiQL statement, so none of them exposes the bug.
+    options = "--requests single --tables plain --faults none --shape 1x1 --rate 1 --for 1s"
+    done = zoo("insert-replaces", *options.split(), *seeds)
+    assert done.returncode == 1 and re.search(f"NOT FOUND +{tried} tried", done.stdout), done.stdout
+
+
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_check_finds_the_bug(bug):
+    done = zoo(bug)
+    row = ROW.match(done.stdout)
+    assert done.returncode == 0 and row, done.stdout + done.stderr
+    assert re.search(CHECKS.get(bug, ""), row["check"]), done.stdout
+    if row["tried"] != "1":
+        report_retry(f"the known seed does not expose {bug}; update Bug+KnownSeed.swift: {row[0]}")
