@@ -117,12 +117,13 @@ struct FuzzTests {
         #expect(try Self.exercise(seed, substitutions) > 0)
     }
 
-    @Test("texts of one repeated fragment are handled", arguments: fragments.indices)
+    @Test("a repeated fragment is rejected unless it forms a name", arguments: fragments.indices)
     func repetitions(index: Int) throws {
         let substitutions = try samples()
         let fragment = Self.fragments[index]
         let text = Array(repeating: fragment, count: 4096 / fragment.count).flatMap(\.self)
-        _ = try Self.exercise(text, substitutions)
-        #expect(text.count <= ExpressionLimits.textBytesMax)
+        // Only a repeated name is valid: it is one long name, which is a projection.
+        let isName = ["AND", "OR", "NOT", "BETWEEN", "name", "a"].map(bytes).contains(fragment)
+        #expect(try Self.exercise(text, substitutions) == (isName ? 1 : 0))
     }
 }
