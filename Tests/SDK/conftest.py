@@ -14,6 +14,7 @@ import tempfile
 import time
 import urllib.request
 import uuid
+import warnings
 
 import boto3
 import pytest
@@ -28,6 +29,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("ATOLL_BINARY", ROOT / ".build" / "release" / "atoll"))
 # test_explore_corpus.py runs these tests under `atoll explore`.
 collect_ignore = ["corpus"]
+# The commands that inject faults, or that restart nodes or move their data.
+DISRUPTIVE = {"fault", "node", "cluster", "snapshot"}
+RETRIES_UNDER_FAULTS = 8
 
 
 def wait_until(condition, seconds=30, what="the condition"):
@@ -51,11 +55,16 @@ def select_pause(seconds):
 
 def run_on_schedule(command, **options):
     """Runs a command, up to three times if a busy machine makes its experiment's faults late."""
-    for _ in range(3):
+    for attempt in (1, 2, 3):
         done = subprocess.run(command, **options)
-        if "missed its schedule" not in done.stdout:
-            break
-    return done
+        if attempt == 3 or "missed its schedule" not in done.stdout:
+            return done
+        report_retry(f"attempt {attempt} of an experiment missed its schedule")
+
+
+def report_retry(reason):
+    """Lists a retry, with its test, in the warnings at the end of pytest's output."""
+    warnings.warn(f"retrying: {reason}", stacklevel=3)
 
 
 def unique(name):
@@ -125,6 +134,8 @@ class Cluster:
     # What `atoll up` is, and is always told; commands are those of BINARY.
     binary = BINARY
     options = ()
+    # Whether clients retry by default. On a healthy cluster, a single 500 must fail the test.
+    expects_errors = False
 
     def __init__(self, topology="three-regions", text=None, binary=BINARY, options=()):
         self.binary, self.options = binary, options
@@ -179,7 +190,15 @@ class Cluster:
             logs.append(f"--- {path.name} of {path.parent.name}\n{text[-1500:]}")
         return "\n".join(logs)
 
+    def expect_errors(self):
+        """Lets clients retry from now on, including those that exist already.
+
+        `stop` and the commands in DISRUPTIVE call this. Call it before any other fault.
+        """
+        self.expects_errors = True
+
     def stop(self, number=signal.SIGTERM):
+        self.expect_errors()
         if self.process and self.process.poll() is None:
             self.process.send_signal(number)
             try:
@@ -196,6 +215,8 @@ class Cluster:
     # Commands
 
     def atoll(self, *arguments, check=True, timeout=120):
+        if arguments and arguments[0] in DISRUPTIVE:
+            self.expect_errors()
         done = subprocess.run(
             [BINARY, *map(str, arguments)], cwd=self.directory, env=self.environment,
             capture_output=True, text=True, timeout=timeout,
@@ -318,25 +339,35 @@ class Cluster:
     def node_endpoint(self, node):
         return f"http://127.0.0.1:{self.node(node)['port']}"
 
-    def client(self, region, endpoint=None, retries=8, timeout=10, service="dynamodb"):
-        """A client; the same one for the same arguments."""
+    def client(self, region, endpoint=None, retries=None, timeout=10, service="dynamodb"):
+        """Returns the same client for the same arguments. By default it does not retry."""
         key = (region, endpoint, retries, timeout, service)
         if key not in self.clients:
+            attempts = 1 + (RETRIES_UNDER_FAULTS if retries is None else retries)
             self.clients[key] = boto3.client(
                 service, region_name=region, endpoint_url=endpoint or self.endpoint,
                 aws_access_key_id="local", aws_secret_access_key="local",
                 config=Config(
-                    retries={"total_max_attempts": retries + 1, "mode": "standard"},
+                    retries={"total_max_attempts": attempts, "mode": "standard"},
                     read_timeout=timeout, connect_timeout=timeout, max_pool_connections=50,
                 ),
             )
+            if retries is None:
+                self.retry_only_under_faults(self.clients[key])
         return self.clients[key]
 
     def resource(self, region):
-        return boto3.resource(
+        resource = boto3.resource(
             "dynamodb", region_name=region, endpoint_url=self.endpoint,
             aws_access_key_id="local", aws_secret_access_key="local",
         )
+        self.retry_only_under_faults(resource.meta.client)
+        return resource
+
+    def retry_only_under_faults(self, client):
+        # botocore follows the first handler that returns a value. False means no retry.
+        event = f"needs-retry.{client.meta.service_model.service_id.hyphenize()}"
+        client.meta.events.register_first(event, lambda **_: None if self.expects_errors else False)
 
     def client_environment(self, region="us-east-1", **more):
         """The environment in which any AWS client finds this cluster, and no other setting."""
@@ -535,11 +566,6 @@ def healthy(three_regions):
     assert three_regions.json("faults")["faults"] == []
     yield three_regions
     assert three_regions.heal()["left"] == []
-
-
-def pytest_collection_modifyitems(items):
-    """A long file that came last would run alone."""
-    items.sort(key=lambda item: item.path.name != "test_versions.py")
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -15,7 +15,7 @@ import sys
 import types
 
 import pytest
-from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, wait_until
+from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, report_retry, wait_until
 
 sys.path.append(str(ROOT / "scripts" / "campaign.d"))
 
@@ -393,6 +393,7 @@ def test_a_matrix_runs_on_a_ray_that_was_there_with_the_kit_sent_to_it(place):
             wait_until(lambda: note.exists() or head.poll() is not None, 120, "Ray")
             if note.exists():
                 break
+            report_retry("Ray did not start")
         assert note.exists(), "Ray did not start"
         told, said = place.run(
             "cut.yaml", "--topology", "pair.yaml", "--set", "limit=1ms,20s", "--seeds", "1..2",
