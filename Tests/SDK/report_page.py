@@ -2,7 +2,7 @@
 
 import contextlib
 
-from test_page import Page
+from chromium import Page
 
 # The pairs of labels that overlap within one drawing.
 COLLISIONS = """() => [...document.querySelectorAll("svg")].flatMap((svg) => {

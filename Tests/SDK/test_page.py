@@ -6,14 +6,12 @@ import threading
 import urllib.request
 
 import pytest
-from axe_playwright_python.sync_playwright import Axe
+from chromium import Page, browser  # noqa: F401
 from conftest import ROOT, Cluster, regions_text, unique, wait_until
 from playwright._impl._driver import compute_driver_executable
-from playwright.sync_api import sync_playwright
 
 US, EU = "us-east-1", "eu-west-1"
 LINE = f"{US} ⇄ {EU}"
-BROWSER = "/usr/bin/chromium"
 
 
 @pytest.fixture(scope="module")
@@ -21,63 +19,6 @@ def cluster():
     cluster = Cluster(text=regions_text(US, EU, network="{latency: 5ms}"))
     yield cluster
     cluster.close()
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with sync_playwright() as playwright:
-        # As root, in a container, there is no sandbox to be had.
-        yield playwright.chromium.launch(executable_path=BROWSER, args=["--no-sandbox"])
-
-
-class Page:
-    """A tab that notes every complaint, and every request that leaves this machine."""
-
-    def __init__(self, browser, url, **options):
-        self.context = browser.new_context(
-            viewport={"width": 1280, "height": 800}, reduced_motion="reduce", **options)
-        self.tab = self.context.new_page()
-        self.complaints = []
-        self.tab.on("console", lambda line: line.type == "error" and self.complaints.append(line.text))
-        self.tab.on("pageerror", lambda error: self.complaints.append(str(error)))
-        self.tab.on("request", lambda request: self.note(request.url))
-        self.tab.goto(url)
-
-    def note(self, url):
-        if not url.startswith(("http://127.0.0.1:", "data:", "file:", "blob:")):
-            self.complaints.append(f"asked {url}")
-
-    @property
-    def text(self):
-        return self.tab.inner_text("body")
-
-    def shows(self, *texts, seconds=20):
-        try:
-            wait_until(lambda: all(text in self.text for text in texts), seconds, f"{texts}")
-        except AssertionError as error:
-            raise AssertionError(f"{error}\n{self.text}\n{self.complaints}") from None
-
-    def button(self, name, within=None):
-        return (within or self.tab).get_by_role("button", name=name).first
-
-    def open_all(self):
-        """Past the first ten seconds, which a cluster without tables begins with."""
-        more = self.button("Show nodes, lag and events")
-        wait_until(lambda: more.is_visible() or "reads/s" in self.text, 20, "a page")
-        if more.is_visible():
-            more.click()
-        self.shows("reads/s", "Events")
-
-    def check(self):
-        """Nobody complained, and axe finds nothing, in light and in dark."""
-        # Only the rules about color depend on the scheme.
-        colors = {"runOnly": ["color-contrast", "link-in-text-block"]}
-        for scheme, rules in (("light", {}), ("dark", colors)):
-            self.tab.emulate_media(color_scheme=scheme, reduced_motion="reduce")
-            options = {"resultTypes": ["violations"], **rules}
-            found = Axe().run(self.tab, options=options).response["violations"]
-            assert not found, json.dumps(found, indent=1)[:3000]
-        assert not self.complaints
 
 
 @pytest.fixture

@@ -6,9 +6,10 @@ import shlex
 import urllib.parse
 
 import pytest
+from chromium import BROWSER
 from conftest import Cluster, error_of, regions_text, wait_until
 from playwright.sync_api import expect, sync_playwright
-from test_page import BROWSER, EU, US, Page, address
+from test_page import EU, US, Page, address
 
 HOSTILE = "<img src=x onerror=alert(1)>'\"*,\\ $(x) &#"
 DIGITS = "12345678901234567890123456789012345678"

@@ -8,9 +8,9 @@ import xml.etree.ElementTree as xml
 from pathlib import Path
 
 import pytest
+from chromium import browser  # noqa: F401
 from conftest import BINARY, ROOT, is_running, run_on_schedule, wait_until
 from report_page import report_page
-from test_page import browser  # noqa: F401
 
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
 # table, or disassociate a replica, run only for real, in test_run_tables.py and test_disassociation.py.
