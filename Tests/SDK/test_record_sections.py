@@ -4,7 +4,8 @@ import json
 
 from closed import ACCOUNT, allow, policy
 from conftest import BINARY, error_of, regions_text, wait_until
-from test_versions import check_agreements, earlier, refusal, upgrade  # noqa: F401
+from test_upgrades import check_agreements, earlier  # noqa: F401
+from test_versions import refusal, upgrade
 
 US, EU = "us-east-1", "eu-west-1"
 VECTOR = [{"N": "3"}, {"N": "4"}]

@@ -1,39 +1,86 @@
-"""A pytest plugin that divides the SDK tests into the quick tier and the rest.
+"""A pytest plugin that selects the SDK tests of a tier or a slow group, and reports their times.
 
-pytest's own --deselect matches prefixes, so it would drop tests from both tiers.
+pytest's own --deselect matches prefixes, so it would drop tests from every tier.
 """
 
+import collections
+import configparser
 import pathlib
 
 import pytest
 
-LIST = pathlib.Path(__file__).with_name("sdk-quick.txt")
-ENTRIES = {line for line in LIST.read_text().splitlines() if line and not line.startswith("#")}
-FILES = {entry.partition("::")[0] for entry in ENTRIES}
+FOLDER = pathlib.Path(__file__).parent
+
+
+def lines_of(name):
+    lines = (FOLDER / name).read_text().splitlines()
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def read_groups():
+    parser = configparser.ConfigParser(interpolation=None)
+    parser.read_string((FOLDER / "slow-groups.ini").read_text())
+    return {name: set(parser[name].get("sdk", "").split()) for name in parser.sections()}
+
+
+QUICK = set(lines_of("sdk-quick.txt"))
+GROUPS = read_groups()
+SLOW = set().union(*GROUPS.values())
+FIRST = lines_of("sdk-first.txt")
+seconds_by_file = collections.Counter()
+simulations = []
 
 
 def pytest_addoption(parser):
-    parser.addoption("--tier", choices=["quick", "rest"], help=f"select tests by {LIST.name}")
+    parser.addoption("--tier", choices=["quick", "rest"], help="'rest' is neither quick nor slow")
+    parser.addoption("--slow-group", choices=list(GROUPS), help="see slow-groups.ini")
+
+
+def selection(config):
+    """Returns a list's entries, and whether the tests to run are inside or outside it."""
+    if group := config.getoption("slow_group"):
+        return GROUPS[group], True
+    return {"quick": (QUICK, True), "rest": (QUICK | SLOW, False), None: (set(), False)}[
+        config.getoption("tier")
+    ]
 
 
 def pytest_ignore_collect(collection_path, config):
-    """Skips files outside the quick tier, which import packages that it does not install."""
-    if config.getoption("tier") == "quick" and collection_path.suffix == ".py":
-        return True if collection_path.name not in FILES else None
+    """Skips files outside the selection, which may import packages that are not installed."""
+    entries, is_inside = selection(config)
+    files = {entry.partition("::")[0] for entry in entries}
+    if is_inside and collection_path.suffix == ".py" and collection_path.name not in files:
+        return True
     return None
 
 
-def entries_for(item):
-    """Returns the lines of the list that select a test: by file, by function or by case."""
+def names_of(item):
+    """Returns the entries that would select a test: by file, by function or by case."""
     file = item.path.name
-    return ENTRIES & {file, f"{file}::{item.originalname}", f"{file}::{item.name}"}
+    return {file, f"{file}::{item.originalname}", f"{file}::{item.name}"}
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    tier = config.getoption("tier")
-    if tier is None:
-        return
-    if unused := ENTRIES.difference(*map(entries_for, items)):
-        raise pytest.UsageError(f"{LIST} names tests that were not collected: {sorted(unused)}")
-    items[:] = [item for item in items if bool(entries_for(item)) == (tier == "quick")]
+    entries, is_inside = selection(config)
+    wanted = entries.union(FIRST) if config.getoption("tier") == "rest" else entries
+    if unused := wanted.difference(*map(names_of, items)):
+        raise pytest.UsageError(f"the lists in {FOLDER} name unknown tests: {sorted(unused)}")
+    items[:] = [item for item in items if bool(entries & names_of(item)) == is_inside]
+    rank = {name: index for index, name in enumerate(FIRST)}
+    items.sort(key=lambda item: rank.get(item.path.name, len(rank)))
+
+
+def pytest_runtest_logreport(report):
+    seconds_by_file[report.nodeid.partition("::")[0]] += report.duration
+    if report.when == "call":
+        simulations.extend(value for name, value in report.user_properties if name == "simulated")
+
+
+def pytest_terminal_summary(terminalreporter):
+    if simulations:
+        terminalreporter.section("seeds of this commit")
+        terminalreporter.line("\n".join(simulations))
+    terminalreporter.section("the slowest files")
+    for file, seconds in seconds_by_file.most_common(15):
+        terminalreporter.line(f"{seconds:7.1f} s  {file}")

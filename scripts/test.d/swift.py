@@ -1,0 +1,82 @@
+"""Builds and runs the Swift tests."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+from xml.etree import ElementTree
+
+from steps import LOGS, ROOT, Steps
+
+# The compiler and the simulations allocate a lot, which is faster with mimalloc and huge pages.
+ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so.2", "MIMALLOC_LARGE_OS_PAGES": "1"}
+QUICK_TESTS = [
+    line
+    for line in (ROOT / "Tests" / "Tiers" / "swift-quick.txt").read_text().splitlines()
+    if line and not line.startswith("#")
+]
+QUICK_PATTERN = f"^({'|'.join(QUICK_TESTS)})"
+# This target takes about as long as all others together, so it gets a process of its own.
+LONGEST_TARGET = r"^NodeCoreTests\."
+
+
+def pattern_of(targets: Sequence[str]) -> str:
+    return rf"^({'|'.join(targets)})\."
+
+
+class SwiftTests:
+    def __init__(self, steps: Steps, is_optimized: bool) -> None:
+        self.steps = steps
+        self.milliseconds: Counter[str] = Counter()
+        # The options are those of scripts/build, so nothing is compiled twice.
+        self.options = ["-c", "release"]
+        self.variables = dict(ALLOCATOR)
+        self.folder = ROOT / ".build" / "release"
+        if not is_optimized:
+            self.options += ["--scratch-path", ".build/quick", "-debug-info-format", "none"]
+            self.variables["ATOLL_QUICK"] = "1"
+            self.folder = ROOT / ".build" / "quick" / "release"
+
+    def build(self, *, only_quick: bool = False) -> None:
+        """Builds the tests. It does not link `atoll` again, which other tests may be running."""
+        variables = dict(self.variables)
+        if only_quick:
+            variables["ATOLL_QUICK_TESTS"] = " ".join(line.split("\\")[0] for line in QUICK_TESTS)
+        command = ["nice", "swift", "build", *self.options, "--product", "atollPackageTests"]
+        self.steps.run("build the Swift tests", command, variables)
+
+    def run_quick(self) -> None:
+        self.build(only_quick=True)
+        self.run_serially("quick Swift tests", ["--filter", QUICK_PATTERN])
+
+    def run_rest(self, slow_targets: Sequence[str]) -> None:
+        self.build()
+        skipped = ["--skip", QUICK_PATTERN, "--skip", pattern_of(slow_targets)]
+        self.steps.together(
+            lambda: self.run_serially("Swift core tests", ["--filter", LONGEST_TARGET, *skipped]),
+            lambda: self.run_serially("other Swift tests", ["--skip", LONGEST_TARGET, *skipped]),
+        )
+
+    def run_targets(self, targets: Sequence[str]) -> None:
+        """Runs long tests that only compute, on all cores."""
+        self.build()
+        self.run(", ".join(targets), ["--filter", pattern_of(targets)])
+
+    def run(self, name: str, options: Sequence[str | Path]) -> None:
+        program = self.folder / "atollPackageTests.xctest"
+        # Swift Testing exits with an error if the options select no test.
+        command = ["nice", str(program), "--testing-library", "swift-testing", *options]
+        output = self.steps.run(name, command, self.variables)
+        print(f"\n{name}:\n{output.splitlines()[-1]}", flush=True)
+
+    def run_serially(self, name: str, selection: Sequence[str]) -> None:
+        """Runs one test at a time, so that the time of a suite does not include other suites."""
+        report = LOGS / f"{name.replace(' ', '-')}.xml"
+        self.run(name, [*selection, "--no-parallel", "--xunit-output", report])
+        for case in ElementTree.parse(report).iter("testcase"):
+            self.milliseconds[case.attrib["classname"]] += round(float(case.attrib["time"]) * 1e3)
+
+    def slowest(self) -> str:
+        rows = [f"{ms / 1e3:7.1f} s  {name}" for name, ms in self.milliseconds.most_common(10)]
+        return "\n".join(["The slowest Swift suites:", *rows]) if rows else ""
