@@ -120,6 +120,18 @@ import Testing
         }
     }
 
+    @Test(
+        "deep nesting is rejected before the stack overflows",
+        arguments: ["(", "[", "{", "<<", "-+", "f(", "a[", "a=(", "FROM ", "SELECT ", "CASE "]
+    )
+    func deepNesting(opening: String) {
+        let nesting = String(repeating: opening, count: 8_000 / opening.count)
+        let error = #expect(throws: StatementError.self) {
+            try Statement(parsing: Array("SELECT * FROM t WHERE \(nesting)".utf8), parameters: [])
+        }
+        #expect("\(error as Any)".contains("nested too deeply"), "\(error as Any)")
+    }
+
     @Test("texts of one repeated fragment are handled", arguments: fragments.indices)
     func repetitions(index: Int) {
         let fragment = Self.fragments[index]

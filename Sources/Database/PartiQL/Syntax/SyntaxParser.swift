@@ -11,7 +11,10 @@ struct SyntaxParser {
     /// The last name that something was given.
     var lastAlias: Range<Int>?
 
-    /// Terms inside each other; the service takes a thousand parentheses.
+    /// The deepest nesting of terms; DynamoDB accepts a thousand parentheses.
+    ///
+    /// A level of parentheses takes about 6 KB of an 8 MB stack in an unoptimized build. Calls and
+    /// nested statements take up to twice as much, so each counts as two levels.
     private static let depthMax = 1_200
 
     /// What the text is: a statement, or an expression that the service refuses as one.
@@ -301,7 +304,10 @@ struct SyntaxParser {
             self.advance()
             return Term(shape: .name(self.name()), place: token.place)
         case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly: return try self.container()
-        default: return try self.wordTerm()
+        default:
+            try self.enter()
+            defer { self.depth -= 1 }
+            return try self.wordTerm()
         }
     }
 
@@ -359,6 +365,8 @@ struct SyntaxParser {
 
     /// A call whose name and opening parenthesis are consumed.
     private mutating func call(_ token: Token) throws(StatementError) -> Term {
+        try self.enter()
+        defer { self.depth -= 1 }
         let name =
             token.kind == .quotedName ? self.unquoted(token) : self.word(token)
         if Self.aggregates.contains(name) {
