@@ -52,6 +52,8 @@ class SwiftTests:
 
     def run_rest(self, slow_targets: Sequence[str]) -> None:
         self.build()
+        # SigV4Tests reads AWS's examples, which come with the SDK tests' packages.
+        self.steps.run("wait for the packages", ["scripts/prepare", "ci"])
         skipped = ["--skip", QUICK_PATTERN, "--skip", pattern_of(slow_targets)]
         self.steps.together(
             lambda: self.run_serially("Swift core tests", ["--filter", LONGEST_TARGET, *skipped]),
