@@ -122,7 +122,7 @@ import Testing
 
     @Test(
         "deep nesting is rejected before the stack overflows",
-        arguments: ["(", "[", "{", "<<", "-+", "f(", "a[", "a=(", "FROM ", "SELECT ", "CASE "]
+        arguments: ["(", "[", "{", "<<", "-+", "f(", "a[", "a=(", "FROM ", "(SELECT ", "CASE "]
     )
     func deepNesting(opening: String) {
         let nesting = String(repeating: opening, count: 8_000 / opening.count)
