@@ -126,7 +126,11 @@ def create(model):
     assert not model.exists()
     model.create_table(ignore_update_ttl_errors=True)
     wait_until(lambda: model.describe_table()["TableStatus"] == "ACTIVE")
-    model.create_table(wait=True)
+    # On a busy machine the table is active in time for the first call to enable its TTL.
+    client = model._get_connection().connection.client
+    ttl = client.describe_time_to_live(TableName=model.Meta.table_name)
+    is_enabled = ttl["TimeToLiveDescription"]["TimeToLiveStatus"] != "DISABLED"
+    model.create_table(wait=True, ignore_update_ttl_errors=is_enabled)
     assert model.exists()
 
 
