@@ -19,9 +19,8 @@ let settings =
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
-    "AWSProtocols", "Audit", "CloudWatchService", "ClusterProcesses", "CommandKit", "ControlServer",
-    "Dashboard", "DataCommands", "Experiments", "ObjectStore", "Replays", "Telemetry", "Timeline",
-    "Topology", "UserText", "YAML",
+    "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DataCommands", "ExperimentMetrics",
+    "ObjectStore", "Telemetry", "Timeline", "UserText", "YAML",
 ]
 
 /// For code that does little work per call: skipping Swift's optimizer more than halves the rest.
@@ -34,16 +33,20 @@ let plain =
     ]
 
 let cold: Set = [
-    "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "ClusterCommands",
-    "ClusterFiles", "ClusterReports", "ControlAPI", "DaxControl", "Demos", "DeployManifests",
-    "Explore", "FISService", "FaultModel", "Faults", "KMSService", "Migration", "Pricing",
-    "SQLShell", "SecurityCommands", "SimCommands", "SnapshotCommands", "Supervisor",
-    "TableTemplates", "TemporaryClusters", "TopUI",
+    "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
+    "ClusterCommands", "ClusterFiles", "ClusterProcesses", "ClusterReports", "ControlAPI",
+    "Dashboard", "DaxControl", "Demos", "DeployManifests", "Experiments", "Explore", "FISService",
+    "FaultModel", "Faults", "KMSService", "Migration", "Pricing", "Replays", "SQLShell",
+    "SecurityCommands", "SimCommands", "SnapshotCommands", "Supervisor", "TableTemplates",
+    "TemporaryClusters", "TopUI", "Topology",
 ]
+
+/// Without the second flag, another compiler process expands every macro a second time.
+let unoptimized = ["-Onone", "-no-emit-module-separately-wmo"]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
 /// saves.
-let testSettings = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+let testSettings = strict + [.unsafeFlags(unoptimized, .when(configuration: .release))]
 
 /// A Swift target with the settings that every target of this package shares and a page.
 ///
@@ -775,8 +778,7 @@ let package = Package(
 // LLVM alone where a parser is a small part of its target.
 if Context.environment["ATOLL_FUZZ"] != nil {
     let large = cold.union([
-        "NodeCore", "RaftGroups", "Catalog", "CloudWatchService", "AutoScalingService", "Topology",
-        "Raft", "GlobalConsensus",
+        "NodeCore", "RaftGroups", "Catalog", "Raft", "GlobalConsensus",
         "Placement", "Throttling", "DaxCore", "PartitionStore", "Fuzzing",
     ])
     // Not at all where it is a tiny part, or where the target is only linked.
@@ -806,14 +808,15 @@ if Context.environment["ATOLL_FUZZ"] != nil {
 // for each batch of files.
 if Context.environment["ATOLL_QUICK"] != nil {
     for target in package.targets where target.swiftSettings != nil && target.name != "Fuzzer" {
-        target.swiftSettings = strict.dropLast() + [.unsafeFlags(["-Onone"])]
+        target.swiftSettings = strict.dropLast() + [.unsafeFlags(unoptimized)]
     }
 }
 
-// For the quick tier of `scripts/test`, which compiles only the test targets that it runs.
-if let names = Context.environment["ATOLL_QUICK_TESTS"]?.split(separator: " ") {
+// For `scripts/test`, which compiles only the test targets that a tier or a slow group runs.
+if let names = Context.environment["ATOLL_ONLY_TESTS"]?.split(separator: " ") {
     package.targets.removeAll {
-        ($0.isTest || $0.name == "Fuzzing") && !names.contains($0.name[...])
+        $0.isTest && !names.contains($0.name[...])
+            || $0.name == "Fuzzing" && !names.contains("FuzzingTests")
     }
 }
 

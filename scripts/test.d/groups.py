@@ -32,7 +32,7 @@ class Group:
 
     def is_touched_by(self, path: str) -> bool:
         own_tests = [f"Tests/SDK/{entry.partition('::')[0]}" for entry in self.sdk]
-        patterns = [*self.paths, *own_tests]
+        patterns = [*self.paths, *own_tests, *(f"Tests/*{target}/" for target in self.swift)]
         return any(fnmatch.fnmatchcase(path, pattern + "*") for pattern in patterns)
 
 
@@ -83,5 +83,5 @@ def changed_since(base: str) -> list[Group]:
     start = git("merge-base", commit(base), "HEAD").strip()
     listed = git("diff", "-z", "--name-only", "--no-renames", start)
     listed += git("ls-files", "-z", "--others", "--exclude-standard")
-    paths = [path for path in listed.split("\0") if not path.endswith(".md")]
+    paths = [path for path in listed.split("\0") if not path.endswith("/README.md")]
     return [group for group in read() if any(map(group.is_touched_by, paths))]

@@ -87,19 +87,23 @@ class Tiers:
         print(f"\nThe slow group {group.name}: {group.about}", flush=True)
         for number, line in enumerate(group.prepare, 1):
             self.steps.run(f"{group.name}: preparation {number}", shlex.split(line))
-        if group.sdk:
+        if group.sdk or group.swift:
             self.build()
-            self.install("ci")
-            variables = {}
-            for release in group.earlier:
-                output = self.steps.run(f"build {release}", ["scripts/earlier", release])
-                variables["ATOLL_EARLIER_BINARY"] = output.splitlines()[-1]
-            arguments = [f"--slow-group={group.name}", *group.pytest]
-            self.pytest(f"{group.name}: SDK tests", arguments, variables)
-        if group.swift:
-            self.swift.run_targets(group.swift)
+        self.steps.together(
+            lambda: self.group_sdk_tests(group) if group.sdk else None,
+            lambda: self.swift.run_targets(group.swift) if group.swift else None,
+        )
         for line in group.run:
             self.steps.run(f"{group.name}: {line}", shlex.split(line), is_shown=True)
+
+    def group_sdk_tests(self, group: Group) -> None:
+        self.install("ci")
+        variables = {}
+        for release in group.earlier:
+            output = self.steps.run(f"build {release}", ["scripts/earlier", release])
+            variables["ATOLL_EARLIER_BINARY"] = output.splitlines()[-1]
+        arguments = [f"--slow-group={group.name}", *group.pytest]
+        self.pytest(f"{group.name}: SDK tests", arguments, variables)
 
     def groups(self, selected: Sequence[Group]) -> None:
         for group in selected:

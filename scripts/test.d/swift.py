@@ -16,13 +16,11 @@ QUICK_TESTS = [
     for line in (ROOT / "Tests" / "Tiers" / "swift-quick.txt").read_text().splitlines()
     if line and not line.startswith("#")
 ]
+QUICK_TARGETS = [line.split("\\")[0] for line in QUICK_TESTS]
+ALL_TARGETS = [
+    folder.name for pattern in ("*Tests", "*/*Tests") for folder in (ROOT / "Tests").glob(pattern)
+]
 QUICK_PATTERN = f"^({'|'.join(QUICK_TESTS)})"
-# This target takes about as long as all others together, so it gets a process of its own.
-LONGEST_TARGET = r"^NodeCoreTests\."
-
-
-def pattern_of(targets: Sequence[str]) -> str:
-    return rf"^({'|'.join(targets)})\."
 
 
 class SwiftTests:
@@ -38,32 +36,26 @@ class SwiftTests:
             self.variables["ATOLL_QUICK"] = "1"
             self.folder = ROOT / ".build" / "quick" / "release"
 
-    def build(self, *, only_quick: bool = False) -> None:
+    def build(self, targets: Sequence[str] = ALL_TARGETS) -> None:
         """Builds the tests. It does not link `atoll` again, which other tests may be running."""
-        variables = dict(self.variables)
-        if only_quick:
-            variables["ATOLL_QUICK_TESTS"] = " ".join(line.split("\\")[0] for line in QUICK_TESTS)
+        variables = {**self.variables, "ATOLL_ONLY_TESTS": " ".join(targets)}
         command = ["nice", "swift", "build", *self.options, "--product", "atollPackageTests"]
         self.steps.run("build the Swift tests", command, variables)
 
     def run_quick(self) -> None:
-        self.build(only_quick=True)
+        self.build(QUICK_TARGETS)
         self.run_serially("quick Swift tests", ["--filter", QUICK_PATTERN])
 
     def run_rest(self, slow_targets: Sequence[str]) -> None:
-        self.build()
+        self.build([target for target in ALL_TARGETS if target not in slow_targets])
         # SigV4Tests reads AWS's examples, which come with the SDK tests' packages.
         self.steps.run("wait for the packages", ["scripts/prepare", "ci"])
-        skipped = ["--skip", QUICK_PATTERN, "--skip", pattern_of(slow_targets)]
-        self.steps.together(
-            lambda: self.run_serially("Swift core tests", ["--filter", LONGEST_TARGET, *skipped]),
-            lambda: self.run_serially("other Swift tests", ["--skip", LONGEST_TARGET, *skipped]),
-        )
+        self.run_serially("Swift tests", ["--skip", QUICK_PATTERN])
 
     def run_targets(self, targets: Sequence[str]) -> None:
-        """Runs long tests that only compute, on all cores."""
-        self.build()
-        self.run(", ".join(targets), ["--filter", pattern_of(targets)])
+        """Runs whole targets on all cores."""
+        self.build(targets)
+        self.run(" ".join(targets[:2]) + (" and others" if targets[2:] else ""), [])
 
     def run(self, name: str, options: Sequence[str | Path]) -> None:
         program = self.folder / "atollPackageTests.xctest"
