@@ -15,7 +15,7 @@ public enum HTTPSyntax {
     }
 
     /// A byte of a header's value: tab, space, visible ASCII or anything above ASCII.
-    static func isFieldContent(_ byte: UInt8) -> Bool {
+    public static func isFieldContent(_ byte: UInt8) -> Bool {
         byte >= 0x20 && byte != 0x7F || byte == 0x09
     }
 

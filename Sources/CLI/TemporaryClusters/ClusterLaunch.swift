@@ -12,6 +12,8 @@ public struct ClusterLaunch {
     var isImmediate: Bool
     /// The offset at which the search for free ports starts.
     var firstPortOffset: Int
+    /// More options for `atoll up`.
+    public var options: [String] = []
 
     public init(
         topologyFile: String,
@@ -40,6 +42,6 @@ public struct ClusterLaunch {
         ]
         if self.isRecorded { words += ["--record", self.record] }
         if self.isImmediate { words.append("--immediate") }
-        return words
+        return words + self.options
     }
 }

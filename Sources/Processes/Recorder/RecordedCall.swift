@@ -4,22 +4,27 @@ import Expressions
 import History
 import Primitives
 
-/// The expressions of a write and a digest of its values, as ``WriteRequest`` records them.
+/// The expressions and the values of a write, as ``WriteRequest`` records them.
 struct RecordedCall: Equatable {
     var update: String?
     var condition: String?
     private var effect: UpdateEffect?
     private var digest: UInt64?
+    private var value: String?
 
     /// Longer expressions are cut.
     static let expressionBytesMax = 512
 
-    mutating func setItem(_ item: Item) { self.digest = XXHash64.hash(item.bytes) }
+    mutating func setItem(_ item: Item) {
+        self.digest = XXHash64.hash(item.bytes)
+        self.value = Self.bounded(ValueText.text(of: .map(item.unpacked())))
+    }
 
     mutating func setUpdate(_ expression: ExpressionText) {
         self.update = expression.tokens.isEmpty ? nil : expression.resolved
         let bound = (expression.bindings.values ?? []).map { ($0.placeholder[...], $0.value) }
         let values = Dictionary(bound) { first, _ in first }
+        self.value = expression.tokens.isEmpty ? nil : expression.resolved(with: values)
         var (clause, isIdempotent) = ("", true)
         for token in expression.tokens {
             let word = String(decoding: token, as: UTF8.self).lowercased()
@@ -70,28 +75,30 @@ struct RecordedCall: Equatable {
         request.effect = self.effect
         // Every JSON reader represents 53 bits exactly.
         request.digest = self.digest.map { $0 >> 11 }
+        request.value = self.value.map { names.text($0) }
         return request
     }
 
-    static func bounded(_ text: [UInt8]) -> String {
-        guard text.count > self.expressionBytesMax else {
-            return String(decoding: text, as: UTF8.self)
-        }
-        let end = text[...self.expressionBytesMax].lastIndex { !UTF8.isContinuation($0) } ?? 0
+    static func bounded(_ text: [UInt8], max: Int = expressionBytesMax) -> String {
+        guard text.count > max else { return String(decoding: text, as: UTF8.self) }
+        let end = text[...max].lastIndex { !UTF8.isContinuation($0) } ?? 0
         return String(decoding: text[..<end], as: UTF8.self) + "…"
     }
 }
 
 extension ExpressionText {
     /// The text with attribute names in place of their placeholders, and single spaces.
-    var resolved: String {
+    var resolved: String { self.resolved(with: [:]) }
+
+    /// The same, with `values` in place of their placeholders too.
+    fileprivate func resolved(with values: [ArraySlice<UInt8>: AttributeValue]) -> String {
         var (text, end) = ([UInt8](), 0)
         for token in self.tokens where text.count <= RecordedCall.expressionBytesMax {
             if token.startIndex > end, !text.isEmpty { text.append(0x20) }
             let isName = token.first == UInt8(ascii: "#")
             let bound =
                 isName ? self.bindings.names?.first { $0.placeholder.elementsEqual(token) } : nil
-            text += bound?.name[...] ?? token
+            text += (bound?.name ?? values[token].map(ValueText.text))?[...] ?? token
             end = token.endIndex
         }
         return RecordedCall.bounded(text)

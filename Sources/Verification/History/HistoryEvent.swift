@@ -106,6 +106,8 @@ public struct WriteRequest: Equatable, Sendable {
     public var effect: UpdateEffect?
     /// A hash of the written values; nil if repeating the write would change the item again.
     public var digest: UInt64?
+    /// The item of a put, or the expression of an update with its values, shortened for people.
+    public var value: TextName?
 
     public init(api: TextName) { self.api = api }
 }

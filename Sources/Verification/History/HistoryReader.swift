@@ -293,6 +293,7 @@ public struct HistoryReader {
             request.effect = try self.word(.effect, among: Self.effects, "increment or append")
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
+        request.value = self.optionalName(.value)
         return request
     }
 

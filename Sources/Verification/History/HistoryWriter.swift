@@ -137,6 +137,7 @@ public struct HistoryWriter: Sendable {
         }
         if let effect = request.effect { self.field("effect", word: effect.rawValue) }
         if let digest = request.digest { self.field("digest", digest) }
+        if let text = request.value { self.field("value", text: names.slice(text)) }
     }
 
     private mutating func append(_ request: PageRequest, _ names: HistoryNames) {

@@ -9,7 +9,7 @@ enum HistoryField: UInt8, CaseIterable {
     case after, last, place
     case monotonic, virtual
     case transaction, loaded, strong
-    case api, updateExpression, conditionExpression, effect, digest
+    case api, updateExpression, conditionExpression, effect, digest, value
 
     /// As it stands in lines; a case is called like its field.
     private static let names = Self.allCases.map { Array("\($0)".utf8) }
@@ -30,7 +30,7 @@ enum HistoryField: UInt8, CaseIterable {
         case .condition: .condition
         case .type, .host, .seed, .recording, .topology, .region, .operation, .table, .key, .error,
             .node, .decision, .text, .index, .order, .prefix, .where, .from, .to, .filter, .after,
-            .last, .place, .api, .updateExpression, .conditionExpression, .effect:
+            .last, .place, .api, .updateExpression, .conditionExpression, .effect, .value:
             .name
         }
     }

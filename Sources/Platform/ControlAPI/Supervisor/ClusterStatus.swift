@@ -122,6 +122,8 @@ public struct ClusterStatus: Message {
     public var route: GatewayAPI.Routing?
     /// The factor by which long timeouts are accelerated.
     @Omitted public var time: UInt64?
+    /// The added replication lag, as `--replication` takes it.
+    @Omitted public var replication: String?
     @Omitted public var strong: [StrongTable]?
     public var stranded: [SupervisorAPI.Stranded] = []
     public var leaderless: [LeaderlessStatus] = []

@@ -67,6 +67,7 @@ import Topology
             zip(nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
         )
         (status.change, status.time) = (self.desk.latest, cluster.topology.tables.time.factor)
+        status.replication = cluster.topology.replication.text
         status.leaderless = self.status(of: leaderless)
         status.phase = ClusterWord.text(
             phase: cluster.phase.rawValue,
