@@ -331,7 +331,7 @@ class Run:
         return worst(Figure(sum(end - start for start, end in self.windows(region, is_down)))
                      for region in self.history.regions if self.troubled(region))
 
-    def rto(self):
+    def error_window(self):
         if not self.faults:
             return None
         longest = max((end - start for start, end in self.windows(None)
@@ -427,7 +427,7 @@ class Run:
             ("fracture window", None): worst(
                 Figure(span) for way in list(self.journeys) for span in self.fractures(way)),
             ("rpo", "by time"): self.late(True), ("rpo", "writes"): self.late(False),
-            ("rto", None): self.rto(),
+            ("error window", None): self.error_window(),
             ("delivered twice", None): self.delivered_twice(),
         }
         for region, kind in {(request.region, request.kind) for request in self.requests}:

@@ -45,9 +45,9 @@ public struct AnswerJudge: Sendable {
         _ names: HistoryNames
     ) -> Attempt.Answer {
         let text = names.display(error)
-        if Self.ownAffairs.contains(text) {
+        if Self.ownAffairs.contains(text) || Self.malformed.contains(text) {
             self.open[id] = nil
-            return .served
+            return Self.malformed.contains(text) ? .invalid : .served
         }
         let question = self.open.removeValue(forKey: id)
         guard Self.absences.contains(text) else {
@@ -61,15 +61,19 @@ public struct AnswerJudge: Sendable {
 
     private static let ownAffairs: Set<String> = [
         "ConditionalCheckFailedException", "TransactionCanceledException",
-        "TransactionConflictException", "ValidationException",
+        "TransactionConflictException",
         "ItemCollectionSizeLimitExceededException", "IdempotentParameterMismatchException",
-        "DuplicateItemException", "SerializationException", "ResourceInUseException",
+        "DuplicateItemException", "ResourceInUseException",
         "ReplicatedWriteConflictException",
         // As the statements of a batch name them.
-        "ConditionalCheckFailed", "TransactionConflict", "ValidationError", "DuplicateItem",
+        "ConditionalCheckFailed", "TransactionConflict", "DuplicateItem",
         "ItemCollectionSizeLimitExceeded",
         // The client was told 200, and the history cannot say what that means for the items.
         "Unprocessed", "Repeated", "rows without their keys",
+    ]
+
+    private static let malformed: Set<String> = [
+        "ValidationException", "SerializationException", "ValidationError",
     ]
 
     private static let absences: Set<String> = ["ResourceNotFoundException", "ResourceNotFound"]

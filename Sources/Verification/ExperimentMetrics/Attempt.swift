@@ -6,6 +6,8 @@ public struct Attempt: Equatable, Sendable {
     public enum Answer: UInt8, Sendable {
         /// The service did its work; also where it says that a condition does not hold.
         case served
+        /// The request was malformed, and would fail on any day.
+        case invalid
         /// There is no such table, here or elsewhere: the client's own affair.
         case absent
         /// It answered with an error of its own.
@@ -13,7 +15,7 @@ public struct Attempt: Equatable, Sendable {
         /// Nothing came, or nothing yet.
         case none
 
-        public var isServed: Bool { self == .served || self == .absent }
+        public var isServed: Bool { self != .failed && self != .none }
     }
 
     /// When it began, or should have begun.
@@ -23,6 +25,8 @@ public struct Attempt: Equatable, Sendable {
     public var region: RegionRank
     public var kind: RequestKind
     public var answer: Answer
+    /// Identifies what a read of at most one item asked for; nil for any other request.
+    var target: UInt64?
 
     public init(
         start: HistoryTime,
@@ -50,9 +54,9 @@ public struct Attempt: Equatable, Sendable {
 
 /// What a request did, as figures tell requests apart.
 public enum RequestKind: UInt8, CaseIterable, Sendable {
-    case getItem, putItem, updateItem, deleteItem, page, transaction
+    case getItem, putItem, updateItem, deleteItem, page, transaction, scan
 
-    var isRead: Bool { self == .getItem || self == .page }
+    var isRead: Bool { self == .getItem || self == .page || self == .scan }
 
     /// As people write it.
     public var name: String {
@@ -62,6 +66,7 @@ public enum RequestKind: UInt8, CaseIterable, Sendable {
         case .updateItem: "UpdateItem"
         case .deleteItem: "DeleteItem"
         case .page: "Query"
+        case .scan: "Scan"
         case .transaction: "Transaction"
         }
     }

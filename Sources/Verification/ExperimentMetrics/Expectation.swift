@@ -42,13 +42,19 @@ public struct Expectation: Equatable, Sendable {
         case .atLeast(let value, let why):
             if self.relation.isUpperBound { return self.isOver(value) ? .broken : .undecided(why) }
             return self.holds(value) ? .held : .undecided(why)
+        case .between(let low, let high, let why):
+            if self.holds(low), self.holds(high) { return .held }
+            let isInside = self.relation == .equal && (low...high).contains(self.limit)
+            return self.holds(low) || self.holds(high) || isInside ? .undecided(why) : .broken
+        case .never: return self.relation.isUpperBound ? .broken : .held
         case .unknown(let why): return .undecided(why)
         }
     }
 
     /// Whether nothing that may still happen can mend it.
     public func isBrokenForGood(by reading: Reading) -> Bool {
-        guard self.relation.isUpperBound, self.subject.figure.onlyGrows, let value = reading.value
+        guard self.relation.isUpperBound, self.subject.figure.onlyGrows,
+            let value = reading.lowerBound
         else { return false }
         return self.isOver(value)
     }

@@ -27,6 +27,8 @@ public enum Figure: String, CaseIterable, Sendable {
     /// Time with failing requests that is not downtime.
     case degraded
     case disassociation
+    /// The longest period with failing requests, whether or not the program was served elsewhere.
+    case errorWindow = "error window"
 
     /// The name in printed reports and the manual.
     ///
@@ -35,6 +37,9 @@ public enum Figure: String, CaseIterable, Sendable {
         switch self {
         case .spoilt: "corrupt items"
         case .refusedWrites: "rejected writes"
+        case .fracture: "partial visibility"
+        case .oldReads: "stale strong reads"
+        case .globalAgain: "replicas ready"
         default: self.rawValue
         }
     }
@@ -57,6 +62,7 @@ public enum Figure: String, CaseIterable, Sendable {
         case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
         case .failover, .failoverDetection, .failoverDecision: [.time]
         case .failoverRedirection, .failoverRecovery, .rto, .degraded, .disassociation: [.time]
+        case .errorWindow: [.time]
         case .late, .rpo: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         case .staleReads, .anomalies, .oldReads, .refusedWrites: [.count]
@@ -71,7 +77,7 @@ public enum Figure: String, CaseIterable, Sendable {
     public var isOfRegions: Bool {
         switch self {
         case .availability, .unavailable, .detection, .latency, .hits, .staleReads, .staleness: true
-        case .rto, .degraded: true
+        case .rto, .degraded, .errorWindow: true
         default: false
         }
     }
@@ -103,7 +109,7 @@ public enum Figure: String, CaseIterable, Sendable {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
         case .restore, .globalAgain, .differ, .staleReads, .staleness, .staleAfterFailover: true
-        case .tookEffect, .rto, .disassociation: true
+        case .tookEffect, .rto, .disassociation, .errorWindow: true
         case .anomalies, .oldReads, .refusedWrites: true
         // It counts anew after each healing.
         case .converged: false
@@ -142,7 +148,8 @@ public enum Figure: String, CaseIterable, Sendable {
             "replication lag: time from a write's acknowledgement until another region applies it"
         case .converged:
             "time from the last heal until every region had all writes acknowledged before it"
-        case .conflicts: "pairs of concurrent writes to the same item"
+        case .conflicts:
+            "pairs of concurrent versions of an item; one conflict can lose several writes"
         case .latency:
             "time from the start of a request until its response, corrected for coordinated "
                 + "omission"
@@ -183,8 +190,11 @@ public enum Figure: String, CaseIterable, Sendable {
             "recovery point: the acknowledged writes not yet replicated when their region failed, "
                 + "as the age of the oldest or as a count"
         case .rto:
-            "recovery time: the longest period of downtime, until requests succeeded again in "
-                + "whichever regions the clients used"
+            "recovery time: the longest period in which reads or writes succeeded at no more than "
+                + "half their rate before the fault, over all regions"
+        case .errorWindow:
+            "longest period in which a region failed most reads or most writes, and more than "
+                + "1 % of all requests failed; a program that stops sending ends it"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }
@@ -230,12 +240,36 @@ public enum Reading: Equatable, Sendable {
     case known(UInt64)
     /// Not over when the record ended, and why.
     case atLeast(UInt64, String)
+    /// The value is within these bounds, and why it is not known more precisely.
+    case between(UInt64, UInt64, String)
+    /// A recovery that never came, after waiting this long. It exceeds every limit.
+    case never(UInt64, String)
     case unknown(String)
 
+    /// The number to report; the upper of two bounds.
     public var value: UInt64? {
         switch self {
-        case .known(let value), .atLeast(let value, _): value
+        case .known(let value), .atLeast(let value, _), .between(_, let value, _),
+            .never(let value, _):
+            value
         case .unknown: nil
         }
+    }
+
+    var lowerBound: UInt64? { if case .between(let low, _, _) = self { low } else { self.value } }
+
+    /// Why the value is not exact; nil if it is.
+    public var caveat: String? {
+        switch self {
+        case .known: nil
+        case .atLeast(_, let why), .between(_, _, let why), .never(_, let why), .unknown(let why):
+            why
+        }
+    }
+
+    /// Returns another value that is as certain as this one.
+    func replacingValue(_ value: UInt64) -> Reading {
+        guard self.value != nil else { return self }
+        return self.caveat.map { .atLeast(value, $0) } ?? .known(value)
     }
 }

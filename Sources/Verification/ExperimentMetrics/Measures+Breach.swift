@@ -18,9 +18,11 @@ extension Measures {
         case .overwritten:
             return self.lossTime(number: room, self.lost.map(\.winner?.time))
         case .unavailable, .degraded: return self.exhaustion(of: expectation.limit, subject)
-        case .rto:
-            return self.interruptions(subject).first { $0.length > room }
-                .map { $0.from + expectation.limit }
+        case .rto, .errorWindow:
+            let periods =
+                subject.figure == .rto
+                ? self.downtimes(subject).flatMap(\.periods) : self.errorWindows(subject)
+            return periods.filter { $0.length > room }.map { $0.from + expectation.limit }.min()
         case .converged: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
         }

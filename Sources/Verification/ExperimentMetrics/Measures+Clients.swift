@@ -29,6 +29,7 @@ extension Measures {
     }
 
     func availability(_ subject: Subject) -> Reading {
+        if let calls = self.probeCalls(for: subject) { return self.availability(of: calls) }
         let periods = self.outages.map {
             Span($0.from, $0.until.map { $0 + Self.aftermath } ?? .max)
         }
@@ -59,6 +60,9 @@ extension Measures {
     }
 
     func latency(_ subject: Subject) -> Reading {
+        if let calls = self.probeCalls(for: subject) {
+            return Self.latency(subject.percentile, of: calls.map(\.wait))
+        }
         let waits: [(wait: Wait, weight: Double)] = self.weighted(subject, during: [self.span])
             .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
             .map { attempt, weight in

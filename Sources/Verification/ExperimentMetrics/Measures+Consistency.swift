@@ -84,12 +84,15 @@ extension Measures {
         }
     }
 
-    /// The median of requests that were served while all was calm.
-    public func usualLatency(of kind: RequestKind, in region: RegionRank) -> Reading {
-        let waits: [Wait] = self.attempts(in: region)
-            .filter {
-                $0.kind == kind && $0.answer == .served && self.isCalm(Span($0.start, $0.end))
-            }
+    /// The median latency of the reads or writes that a region served outside faults.
+    ///
+    /// A failover region served none before the first fault, so all of its requests count.
+    public func usualLatency(ofReads isRead: Bool, in region: RegionRank) -> Reading {
+        let served = self.attempts(in: region)
+            .filter { $0.kind.isRead == isRead && $0.answer == .served }
+        let isFailoverRegion = served.allSatisfy { $0.end >= self.trouble.from }
+        let waits: [Wait] =
+            served.filter { isFailoverRegion || self.isCalm(Span($0.start, $0.end)) }
             .map { ($0.end - $0.start, true) }
         return Self.percentile(500, of: waits).map { .known($0.length) }
             ?? .unknown("no such request was served outside a fault")

@@ -46,7 +46,7 @@ extension Measures {
         switch until {
         case .known(let end): return .known(end - start)
         case .atLeast(let end, let why): return .atLeast(end - start, why)
-        case .unknown: return until
+        case .between, .never, .unknown: return until
         }
     }
 

@@ -20,23 +20,120 @@ extension Measures {
         }
     }
 
-    /// The longest interruption of service; a lower bound if service has not recovered.
-    func recoveryTime(_ subject: Subject) -> Reading {
+    /// The longest period with failing requests; a lower bound if they are still failing.
+    func errorWindow(_ subject: Subject) -> Reading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
-        let longest = self.interruptions(subject).map(\.length).max() ?? 0
+        let longest = self.errorWindows(subject).map(\.length).max() ?? 0
         let total = Subject(.unavailable, region: subject.region, isOverall: subject.region == nil)
-        switch self.totalTime(total) {
-        case .known: return .known(longest)
-        case .atLeast(_, let why): return .atLeast(longest, why)
-        case .unknown(let why): return .unknown(why)
-        }
+        return self.totalTime(total).replacingValue(longest)
     }
 
-    /// Interruptions that end after the first fault, in the subject's region or over all requests.
-    func interruptions(_ subject: Subject) -> [Span] {
+    /// The periods that end after the first fault, in the subject's region or over all requests.
+    func errorWindows(_ subject: Subject) -> [Span] {
         let windows =
             subject.region == nil
             ? self.windows(.unavailable, in: nil) : self.regions(subject).flatMap(self.windows(in:))
         return windows.filter { $0.until > self.trouble.from }
     }
+
+    /// Bounds that are no further apart than this, or than a tenth, are one value.
+    private static let precision: HistoryTime = 300_000_000
+
+    /// The longest period of downtime.
+    func recoveryTime(_ subject: Subject) -> Reading {
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
+        let downtimes = self.downtimes(subject)
+        guard let worst = downtimes.max(by: { $0.high < $1.high }) else {
+            return .unknown(self.unused(subject))
+        }
+        let low = downtimes.map(\.low).max() ?? 0
+        if let down = downtimes.first(where: \.isCertainlyDown) {
+            // A client that has left a region does not show when that region recovered.
+            guard subject.region == nil, self.observation.ending != .open else {
+                return .atLeast(low, "\(down.source.noun) had not recovered when the run ended")
+            }
+            let length = max(low, down.unfinished?.length ?? 0)
+            return .never(length, "\(down.source.noun) never recovered")
+        }
+        if let open = downtimes.first(where: { $0.unfinished != nil }) {
+            let why = "\(open.source.noun) were not seen to recover before the run ended"
+            return .atLeast(low, open.doubt.map { "\(why); \($0)" } ?? why)
+        }
+        guard worst.high - low > max(Self.precision, worst.high / 10), let doubt = worst.doubt
+        else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.high) }
+        return .between(low, worst.high, doubt)
+    }
+
+    /// The downtime that decides the RTO: the probe's, or else that of the reads and the writes.
+    public func downtimes(_ subject: Subject = Subject(.rto)) -> [Downtime] {
+        guard !self.outages.isEmpty else { return [] }
+        guard let probe = self.probeCalls(for: subject) else {
+            return self.requestDowntimes(subject)
+        }
+        guard probe.contains(where: { self.isInTrouble($0.span, andAfter: 0) }) else { return [] }
+        let calls = probe.map { (start: $0.span.from, isSuccess: $0.outcome == .succeeded) }
+        return [Downtime(.probe, scheduled: calls, faults: FaultPeriods(self.outages))]
+    }
+
+    private func requestDowntimes(_ subject: Subject) -> [Downtime] {
+        let (regions, faults) = (self.regions(subject), FaultPeriods(self.outages))
+        let attempts = self.attempts.filter {
+            regions.contains($0.region) && $0.start <= self.observedUntil
+        }
+        let isMet = attempts.contains { self.isInTrouble($0, andAfter: 0) }
+        guard isMet || subject.region == nil else { return [] }
+        return [Downtime.Source.reads, .writes].compactMap { source in
+            let own = attempts.filter { $0.kind.isRead == (source == .reads) }
+            guard !own.isEmpty, self.exclusion(of: source) == nil else { return nil }
+            guard !self.isOpenLoop else { return Self.downtime(source, scheduled: own, faults) }
+            let program = ProgramDowntime(
+                source,
+                own,
+                faults: faults,
+                end: self.observedUntil,
+                ending: self.observation.ending
+            )
+            return program.measure {
+                let windows = Set(own.map(\.region)).flatMap { region in
+                    self.service.windows(self.service.down(own.filter { $0.region == region }))
+                }
+                return windows.compactMap(faults.caused).map(\.length).max() ?? 0
+            }
+        }
+    }
+
+    private static func downtime(
+        _ source: Downtime.Source,
+        scheduled attempts: [Attempt],
+        _ faults: FaultPeriods
+    ) -> Downtime {
+        let failed = Set(attempts.filter { !$0.isGood && $0.end > faults.start }.map(\.region))
+        let before = attempts.prefix { $0.start < faults.start }
+        let sample = before.count >= 20 ? before : attempts[...]
+        let part = Double(sample.count { failed.contains($0.region) }) / Double(sample.count)
+        return Downtime(
+            source,
+            scheduled: attempts.map { ($0.start, $0.isGood) },
+            part: part > 0 ? part : 1,
+            faults: faults
+        )
+    }
+
+    /// Sentences about what the RTO leaves out, or what contradicts it.
+    public var recoveryNotes: [String] {
+        guard !self.outages.isEmpty else { return [] }
+        guard self.observation.probe != nil else {
+            return [Downtime.Source.reads, .writes].compactMap(self.exclusion)
+        }
+        let probed = self.downtimes().map(\.high).max() ?? 0
+        return self.requestDowntimes(Subject(.rto)).filter { $0.low > 2 * probed + Downtime.second }
+            .map {
+                "DynamoDB \($0.source.rawValue) were down for at least \($0.low / Downtime.second) "
+                    + "s, much longer than the probe. Check that the probe depends on them."
+            }
+    }
+}
+
+extension Downtime.Source {
+    fileprivate var noun: String { self == .probe ? "the probe's calls" : self.rawValue }
 }

@@ -93,6 +93,9 @@ extension Measures {
 
     func converged() -> Reading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
+        if let region = self.observation.lostRegions.first {
+            return .unknown("\(region) never came back")
+        }
         guard let healedAt = self.healedAt else { return .unknown("a fault is still active") }
         if let lack = self.lackOfRoutes(self.arrivals.routes) { return lack }
         var last = healedAt

@@ -18,8 +18,11 @@ public struct Measures: Sendable {
     /// Nil while something is broken; the start of the span without faults.
     public let healedAt: HistoryTime?
     public let lost: [LostWrite]
-    /// The regions that lost all their disks, and when.
+    /// The regions that lost all their disks or never come back, and when.
     public let wipes: [RegionWipe]
+    public let observation: Observation
+    /// The end of the time in which silence can be downtime.
+    let observedUntil: HistoryTime
     let service: Availability
     /// Whether requests started on a fixed schedule, so that none can have been omitted.
     let isOpenLoop: Bool
@@ -38,7 +41,7 @@ public struct Measures: Sendable {
     private let moveDoubt: String?
     /// Lost versions that no request of the record made.
     private let strays: Int
-    private let conflicts: Int
+    let conflicts: [Conflict]
     private let refusals: Int
     private let deliveredTwice: Reading
     /// Why the experiment says nothing at all; nil when it does.
@@ -61,6 +64,7 @@ public struct Measures: Sendable {
         findings: Findings = Findings(),
         caches: CacheLog = CacheLog(),
         routes: [RouteChange]? = nil,
+        observation: Observation = Observation(),
         since: HistoryTime = 0
     ) {
         let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
@@ -79,7 +83,12 @@ public struct Measures: Sendable {
         self.healedAt = healing == .max ? nil : healing ?? start
         self.service = Availability(self.span, outages)
         self.isOpenLoop = isOpenLoop || log.isSimulated
-        self.wipes = RegionWipe.all(in: log, names)
+        let gone = observation.lostRegions.compactMap { names.regions.firstIndex(of: $0) }
+        self.wipes =
+            RegionWipe.all(in: log, names)
+            + gone.map { RegionWipe(region: RegionRank($0), time: .max) }
+        self.observation = observation
+        self.observedUntil = observation.until ?? last
         self.file = file
         self.record = (log.evidence, names)
         self.requests = log.requests
@@ -98,7 +107,7 @@ public struct Measures: Sendable {
         }
         self.moveDoubt = left?.doubt
         self.strays = losses.strays.count { $0 >= since }
-        self.conflicts = file.conflicts(since: since).count { !$0.isSkew }
+        self.conflicts = file.conflicts(since: since).filter { !$0.isSkew }
         self.deliveredTwice = log.deliveredTwice(since: since, undelivered: undelivered)
         // Every figure asks for it.
         self.silence = self.findSilence(arrived: routes == nil ? [] : log.attempts)
@@ -107,10 +116,7 @@ public struct Measures: Sendable {
     /// Through a global endpoint only the record knows where requests have `arrived`.
     private func findSilence(arrived: [Attempt]) -> String? {
         guard !self.attempts.isEmpty else { return "no request was made" }
-        guard self.attempts.contains(where: { $0.answer != .absent }) else {
-            return "every request was for a table that does not exist; a run starts without "
-                + "tables, so the program must create its own"
-        }
+        if let mistake = self.programMistake { return mistake }
         for outage in self.outages {
             let met = (self.attempts + arrived).filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from
@@ -126,6 +132,23 @@ public struct Measures: Sendable {
         return nil
     }
 
+    /// Why no request succeeded, if that is the program's own doing.
+    private var programMistake: String? {
+        guard !self.attempts.contains(where: { $0.answer == .served }) else { return nil }
+        if self.attempts.contains(where: { $0.answer == .absent }) {
+            return "no request succeeded, because of a table that does not exist; a run starts "
+                + "without tables, so the program must create its own"
+        }
+        return self.attempts.contains { $0.answer == .invalid }
+            ? "no request succeeded, because DynamoDB rejected them as invalid" : nil
+    }
+
+    /// The measured span, and any silence after it that the run watched.
+    public var watchedSpan: Span { Span(self.span.from, max(self.span.until, self.observedUntil)) }
+
+    /// The number of acknowledged writes that have not reached every surviving region.
+    public var unreplicatedCount: Int { self.arrivals.openCount(after: self.wipes) }
+
     /// The regions that an outage names whole, by rank.
     func regions(in outage: Outage) -> [RegionRank] {
         let words = outage.text.split(separator: " ").map(String.init)
@@ -136,10 +159,14 @@ public struct Measures: Sendable {
     /// Whether a request was under way while something was broken, or so soon after; any one
     /// without faults.
     func isInTrouble(_ attempt: Attempt, andAfter grace: HistoryTime) -> Bool {
+        self.isInTrouble(Span(attempt.start, attempt.end), andAfter: grace)
+    }
+
+    func isInTrouble(_ request: Span, andAfter grace: HistoryTime) -> Bool {
         self.outages.isEmpty
             || self.outages.contains {
                 let until = $0.until.map { $0 + grace } ?? .max
-                return attempt.start <= until && attempt.end >= $0.from
+                return request.from <= until && request.until >= $0.from
             }
     }
 
@@ -147,7 +174,9 @@ public struct Measures: Sendable {
     public func reading(of subject: Subject) -> Reading {
         guard let silence = self.silence else { return self.measured(subject) }
         // Harm that was done stays done, though some fault has met nobody.
-        guard subject.figure.onlyGrows, let value = self.measured(subject).value, value > 0 else {
+        guard subject.figure.onlyGrows, self.programMistake == nil,
+            let value = self.measured(subject).lowerBound, value > 0
+        else {
             return .unknown(silence)
         }
         return .atLeast(value, silence)
@@ -162,12 +191,13 @@ public struct Measures: Sendable {
         case .late: return self.late(subject)
         case .rpo: return self.recoveryPoint(subject)
         case .rto: return self.recoveryTime(subject)
+        case .errorWindow: return self.errorWindow(subject)
         case .lag: return self.lag(subject)
         case .converged: return self.converged()
         case .fracture: return self.fracture()
         case .lost: return self.allLosses
         case .overwritten: return self.losses(self.lost.count { $0.winner != nil })
-        case .conflicts: return self.count(self.conflicts)
+        case .conflicts: return self.count(self.conflicts.count)
         case .anomalies: return self.anomalies()
         case .oldReads: return self.oldReadCount()
         case .refusedWrites:
@@ -225,7 +255,7 @@ public struct Measures: Sendable {
     private func count(_ value: Int) -> Reading {
         if let lack = self.lackOfWrites { return .unknown(lack) }
         // What is still on its way may yet win, or lose.
-        let open = self.arrivals.openCount(after: self.wipes)
+        let open = self.unreplicatedCount
         guard open == 0 else {
             return .atLeast(UInt64(value), "\(open) writes had not reached every region")
         }

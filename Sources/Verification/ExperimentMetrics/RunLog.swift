@@ -65,9 +65,13 @@ public struct RunLog: Sendable {
             if let request = invocation.request { self.requests[invocation.id] = request }
         case .ask(let request):
             self.open[request.id] = self.attempts.count
-            self.attempts.append(
-                Attempt(start: request.time, region: request.region, kind: .page)
-            )
+            let kind: RequestKind = request.prefix == nil ? .scan : .page
+            var attempt = Attempt(start: request.time, region: request.region, kind: kind)
+            if request.limit == 1, request.after == nil {
+                // The top bit separates these numbers from those of keys.
+                attempt.target = 1 << 63 | UInt64(request.prefix?.number ?? request.table.number)
+            }
+            self.attempts.append(attempt)
         case .ok(let completion): self.close(completion.id, answer, at: completion.time)
         case .page(let page): self.close(page.id, answer, at: page.time)
         case .fail(let refusal):
@@ -116,18 +120,19 @@ public struct RunLog: Sendable {
             self.attempts[known].start == invocation.time
         {
             self.open[invocation.id] = known
+            self.attempts[known].target = nil
             return
         }
         let isPart = invocation.transaction != nil
         self.latest[invocation.client] = self.attempts.count
         self.open[invocation.id] = self.attempts.count
-        self.attempts.append(
-            Attempt(
-                start: invocation.time,
-                region: invocation.region,
-                kind: isPart ? .transaction : RequestKind(invocation.operation)
-            )
+        var attempt = Attempt(
+            start: invocation.time,
+            region: invocation.region,
+            kind: isPart ? .transaction : RequestKind(invocation.operation)
         )
+        if attempt.kind == .getItem { attempt.target = UInt64(invocation.key.number) }
+        self.attempts.append(attempt)
     }
 
     /// A request is as well as the worst of its operations.

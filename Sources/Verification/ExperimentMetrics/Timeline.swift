@@ -33,20 +33,23 @@ public struct Timeline: Equatable, Sendable {
     public var traffic: [Traffic]
     public var behind: [Behind]
     public var caches: [Cache]
+    /// The probe's calls, in the form of a region's requests; nil without a probe.
+    public var probe: Traffic?
 }
 
 extension Measures {
     /// How it went, in at most so many bins.
     public func timeline(bins: Int = 600) -> Timeline {
         let steps: [HistoryTime] = [1, 2, 5, 10, 20, 50, 100, 300, 600, 3_600, 86_400]
-        let fits = { (step: HistoryTime) in self.span.length / step < HistoryTime(bins) }
-        let step = steps.map { $0 * 100_000_000 }.first(where: fits) ?? self.span.length
-        let count = Int(self.span.length / step) + 1
-        let place = { self.span.bin(of: $0, width: step) }
+        let span = self.watchedSpan
+        let fits = { (step: HistoryTime) in span.length / step < HistoryTime(bins) }
+        let step = steps.map { $0 * 100_000_000 }.first(where: fits) ?? span.length
+        let count = Int(span.length / step) + 1
+        let place = { span.bin(of: $0, width: step) }
         let traffic = self.names.regions.indices.compactMap { rank -> Timeline.Traffic? in
             let attempts = Array(self.attempts(in: RegionRank(rank)))
             guard !attempts.isEmpty else { return nil }
-            return self.traffic(attempts, self.names.regions[rank], count, place)
+            return self.traffic(attempts, self.names.regions[rank], count, place, isGood: \.isGood)
         }
         let behind = self.arrivals.routes.map { route -> Timeline.Behind in
             var follower = Follower(self.arrivals[route])
@@ -67,8 +70,23 @@ extension Measures {
             step: step,
             traffic: traffic,
             behind: behind,
-            caches: self.names.regions.indices.compactMap { self.cache($0, count, place) }
+            caches: self.names.regions.indices.compactMap { self.cache($0, count, place) },
+            probe: self.observation.probe.map { self.probe($0, count, place) }
         )
+    }
+
+    private func probe(_ calls: [ProbeCall], _ count: Int, _ place: (HistoryTime) -> Int)
+        -> Timeline.Traffic
+    {
+        let attempts = calls.map { call in
+            var attempt = Attempt(start: call.span.from, region: 0, kind: .getItem)
+            // A probe is an open loop, so a timeout counts once, at its start.
+            attempt.end = call.outcome == .timedOut ? call.span.from : call.span.until
+            attempt.answer =
+                call.outcome == .succeeded ? .served : call.outcome == .failed ? .failed : .none
+            return attempt
+        }
+        return self.traffic(attempts, "probe", count, place) { $0.answer == .served }
     }
 
     private func cache(_ rank: Int, _ count: Int, _ place: (HistoryTime) -> Int) -> Timeline.Cache?
@@ -94,7 +112,8 @@ extension Measures {
         _ attempts: [Attempt],
         _ region: String,
         _ count: Int,
-        _ place: (HistoryTime) -> Int
+        _ place: (HistoryTime) -> Int,
+        isGood: (Attempt) -> Bool
     ) -> Timeline.Traffic {
         let none = [Int](repeating: 0, count: count)
         var traffic = Timeline.Traffic(
@@ -108,7 +127,7 @@ extension Measures {
         for attempt in attempts {
             let first = place(attempt.start)
             if attempt.answer != .none { spans[first].append(attempt.end - attempt.start) }
-            if attempt.isGood {
+            if isGood(attempt) {
                 traffic.served[first] += 1
             } else if attempt.answer == .failed {
                 traffic.failed[first] += 1

@@ -8,7 +8,9 @@ public struct WriteFate: Equatable, Sendable {
         /// for never.
         case late(to: String, after: HistoryTime?)
         /// Another region's version took its place, or that of a write built upon it.
-        case overwritten(by: String, of: String)
+        ///
+        /// `by` is nil if the winning write has no name.
+        case overwritten(by: String?, of: String)
         /// It is nowhere, and nothing took its place.
         case vanished
         /// Clients went on with another table, which does not have it.
@@ -30,26 +32,63 @@ public struct WriteFate: Equatable, Sendable {
     public var region: String
     public var acknowledgedAt: HistoryTime
     public var fate: Fate
+    /// The values that the write and the winning write sent; nil if the history lacks them.
+    public var value: String?
+    public var winningValue: String?
+    /// The time that decides the phase of a lost write.
+    public var lostAt: HistoryTime?
 }
 
 extension Measures {
     /// Writes that were lost, then those that were late, in the order of acknowledgement.
-    public func fates() -> [WriteFate] {
-        let lost = self.lost.map { write in
+    ///
+    /// Only the first `detailedMax` lost writes get their values, which takes a search each.
+    public func fates(detailedMax: Int = .max) -> [WriteFate] {
+        let lost = self.lost.enumerated().map { index, write in
             let fate: WriteFate.Fate =
                 write.winner.map { winner in
-                    let name = winner.write.name.map { self.names.display($0) } ?? "a write"
+                    let name = winner.write.name.map { self.names.display($0) }
                     return .overwritten(by: name, of: self.names.display(region: winner.region))
                 } ?? .vanished
-            return self.fate(write.key, write.write, write.region, write.acknowledgedAt, fate)
-        }
-        let abandoned = self.leftBehind.compactMap { operation in
-            let fate = WriteFate.Fate.abandoned(for: self.findings.move?.table ?? "")
-            return operation.write.map {
-                self.fate(operation.key, $0, operation.region, operation.returnedAt, fate)
+            var result = self.fate(write.key, write.write, write.region, write.acknowledgedAt, fate)
+            if index < detailedMax {
+                (result.value, result.winningValue) = self.values(of: write)
+                result.lostAt = self.lossTime(of: write)
             }
+            return result
+        }
+        let abandoned = self.leftBehind.compactMap { operation -> WriteFate? in
+            let fate = WriteFate.Fate.abandoned(for: self.findings.move?.table ?? "")
+            guard let write = operation.write else { return nil }
+            let time = operation.returnedAt
+            var result = self.fate(operation.key, write, operation.region, time, fate)
+            (result.value, result.lostAt) = (self.value(of: operation), time)
+            return result
         }
         return lost + abandoned + self.lateWrites()
+    }
+
+    private func values(of write: LostWrite) -> (lost: String?, winning: String?) {
+        let writes = self.file.operations[Int(write.key.number)].map(self.file.operation)
+            .filter(\.kind.isWrite)
+        let own = writes.first { $0.write == write.write && $0.returnedAt == write.acknowledgedAt }
+        guard let winner = write.winner else { return (own.flatMap(self.value), nil) }
+        let candidates = writes.filter { operation in
+            guard operation.region == winner.region, operation.invokedAt <= winner.time ?? .max
+            else { return false }
+            if let name = winner.write.name { return operation.write == name }
+            // A version without a name comes from a delete, or from an unacknowledged write.
+            return winner.write == .nothing
+                ? operation.kind == .delete
+                : operation.outcome == .open || operation.isUnacknowledged
+        }
+        let values = Set(candidates.map(self.value))
+        return (own.flatMap(self.value), values.count == 1 ? values.first ?? nil : nil)
+    }
+
+    private func value(of operation: Operation) -> String? {
+        if operation.kind == .delete { return "(deleted)" }
+        return self.requests[operation.id]?.value.map { self.names.display($0) }
     }
 
     /// Each once, with the region that it reached last.

@@ -1,0 +1,74 @@
+import History
+
+/// The periods in which one kind of request was down, and bounds on the longest one.
+public struct Downtime: Sendable {
+    public enum Source: String, Sendable { case reads, writes, probe }
+
+    public var source: Source
+    public var periods: [Span] = []
+    /// The service was certainly down for this long at a time.
+    var low: HistoryTime = 0
+    /// The service was down for at most this long at a time, unless ``unfinished`` is set.
+    var high: HistoryTime = 0
+    /// Why the bounds may be far apart, and what would narrow them.
+    var doubt: String?
+    /// The period whose end was not confirmed when the observation ended.
+    public var unfinished: Span?
+    /// Whether ``unfinished`` is certainly an outage rather than a pause.
+    var isCertainlyDown = false
+
+    /// The share of normal traffic below which a service is down.
+    ///
+    /// It is slightly above one half, so that noise does not decide the case of exactly one half.
+    private static let threshold = 0.55
+    /// Shorter periods count as zero.
+    static let periodMin: HistoryTime = 100_000_000
+    static let second: HistoryTime = 1_000_000_000
+
+    /// Returns the threshold, as a share of all traffic, when only `part` of it can fail.
+    static func threshold(ofPart part: Double) -> Double { 1 - part + self.threshold * part }
+
+    /// Adds a period of which `slack` may have been an ordinary pause.
+    mutating func add(_ period: Span, slack: HistoryTime = 0) {
+        guard period.length >= Self.periodMin else { return }
+        self.periods.append(period)
+        self.low = max(self.low, period.length - min(slack, period.length))
+        self.high = max(self.high, period.length)
+    }
+}
+
+/// The faults of a run, as far as they decide which periods count as downtime.
+struct FaultPeriods {
+    private let outages: [Outage]
+    /// The starts of the first and of the last fault.
+    let start: HistoryTime
+    let lastStart: HistoryTime
+
+    /// A period that starts later than this after a heal is not that fault's doing.
+    private static let aftermath: HistoryTime = 15_000_000_000
+
+    init(_ outages: [Outage]) {
+        self.outages = outages
+        self.start = outages.map(\.from).min() ?? 0
+        self.lastStart = outages.map(\.from).max() ?? 0
+    }
+
+    /// Returns the part of a period after the first fault, or nil if no fault can have caused it.
+    func caused(_ period: Span) -> Span? {
+        let isCaused = self.outages.contains {
+            period.until > $0.from && period.from <= $0.until.map { $0 + Self.aftermath } ?? .max
+        }
+        return isCaused ? Span(max(period.from, self.start), period.until) : nil
+    }
+
+    /// Returns the part of a period from its first to its last moment with an active fault.
+    func overlap(_ period: Span) -> Span? {
+        let parts = self.outages
+            .map { Span(max($0.from, period.from), min($0.until ?? .max, period.until)) }
+            .filter { $0.length > 0 }
+        guard let from = parts.map(\.from).min(), let until = parts.map(\.until).max() else {
+            return nil
+        }
+        return Span(from, until)
+    }
+}

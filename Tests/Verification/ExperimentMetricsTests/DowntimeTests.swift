@@ -1,0 +1,238 @@
+import ExperimentMetrics
+import History
+import Testing
+
+/// Programs that meet an outage of us-east-1 from 3 s to 13 s; times are milliseconds.
+@Suite("RTO from successes") struct DowntimeTests {
+    private struct Program {
+        var requests: [Attempt] = []
+        var observation = Observation()
+
+        init(ending: Observation.Ending = .complete) {
+            (self.observation.ending, self.observation.until) = (ending, Record.ms(20_000))
+        }
+
+        mutating func send(
+            _ kind: RequestKind = .putItem,
+            _ times: Range<UInt64>,
+            every interval: Int = 20,
+            in region: RegionRank = 0,
+            taking duration: UInt64 = 2,
+            _ answer: Attempt.Answer = .served
+        ) {
+            for time in stride(from: times.lowerBound, to: times.upperBound, by: interval) {
+                let (start, end) = (Record.ms(time), Record.ms(time + duration))
+                self.requests.append(
+                    Attempt(start: start, end: end, region: region, kind: kind, answer: answer)
+                )
+            }
+        }
+
+        /// Sends at random times, on average as often as ``send`` does.
+        mutating func sendRandomly(_ times: Range<UInt64>, in region: RegionRank, seed: UInt64) {
+            var state = seed &* 2 &+ UInt64(region)
+            for time in times {
+                state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+                if (state >> 33) % 20 == 0 { self.send(.putItem, time..<time + 1, in: region) }
+            }
+        }
+
+        /// One request that times out after a second.
+        mutating func timeOut(_ kind: RequestKind = .putItem, at time: UInt64 = 3_000) {
+            self.send(kind, time..<time + 1, taking: 1_000, .none)
+        }
+
+        func measures(isOpenLoop: Bool = false) -> Measures {
+            let span = (Record.ms(3_000), Record.ms(13_000))
+            return Measures(
+                RunLog(host: .gateway),
+                Record().history.names,
+                attempts: self.requests,
+                isOpenLoop: isOpenLoop,
+                outages: [Outage(name: "f1", text: "down us-east-1", from: span.0, until: span.1)],
+                observation: self.observation
+            )
+        }
+
+        var rto: Reading { self.measures().reading(of: Subject(.rto)) }
+
+        func verdict(limit: UInt64) -> String {
+            Expectation("", Subject(.rto), .below, Record.ms(limit)).result(of: self.rto).word
+        }
+    }
+
+    /// A writer that is steady until the fault, and whose next request times out.
+    private func interrupted(ending: Observation.Ending = .complete) -> Program {
+        var program = Program(ending: ending)
+        program.send(.putItem, 0..<3_000)
+        program.timeOut()
+        return program
+    }
+
+    @Test("silence counts until the first success", arguments: [4_000, 12_000, 16_000] as [UInt64])
+    func silence(back: UInt64) {
+        var program = self.interrupted()
+        program.send(.putItem, back..<20_000, in: 1)
+        #expect(program.rto == .known(Record.ms(back + 2 - 3_000)))
+        #expect(program.measures().reading(of: Subject(.errorWindow)) == .known(Record.ms(1_100)))
+    }
+
+    @Test("a trickle of successes does not end an outage")
+    func trickle() {
+        var program = self.interrupted()
+        program.send(.putItem, 4_000..<12_000, every: 250, in: 1)
+        program.send(.putItem, 12_000..<20_000, in: 1)
+        #expect(program.rto == .known(Record.ms(9_002)))
+    }
+
+    @Test("a replayed queue does not hide a second outage")
+    func replay() {
+        var program = self.interrupted()
+        program.send(.putItem, 5_000..<5_500, every: 1, in: 1)
+        program.send(.putItem, 11_499..<20_000, in: 1)
+        #expect(program.rto == .known(Record.ms(6_000)))
+    }
+
+    @Test("a writer that never recovers fails every limit, but only in a finished run")
+    func deadWriter() {
+        var program = self.interrupted()
+        program.send(.getItem, 0..<20_000, in: 1)
+        #expect(program.rto == .never(Record.ms(17_000), "writes never recovered"))
+        #expect(program.verdict(limit: 3_600_000) == "broken")
+        program.observation.ending = .open
+        #expect(program.verdict(limit: 3_600_000) == "undecided")
+        #expect(program.verdict(limit: 10_000) == "broken")
+    }
+
+    @Test("a program that gives up at its first error does not pass")
+    func givingUp() {
+        var program = Program(ending: .programExited)
+        program.send(.putItem, 0..<3_000)
+        program.send(.putItem, 3_000..<3_001, .failed)
+        program.observation.until = Record.ms(3_010)
+        #expect(program.verdict(limit: 60_000) == "undecided")
+    }
+
+    @Test("a program may finish its work after the fault")
+    func finishing() {
+        var program = self.interrupted(ending: .programExited)
+        program.send(.putItem, 4_000..<14_000, in: 1)
+        #expect(program.rto == .known(Record.ms(1_002)))
+    }
+
+    @Test("a client that waits for slower responses is served")
+    func slowerRegion() {
+        var program = Program()
+        program.send(.putItem, 0..<3_000, every: 10, taking: 10)
+        program.timeOut()
+        program.send(.putItem, 4_000..<20_000, every: 80, in: 1, taking: 80)
+        #expect(program.rto == .known(Record.ms(1_080)))
+    }
+
+    @Test("trying the failed region first is no downtime")
+    func fallback() {
+        var program = Program()
+        program.send(.putItem, 0..<3_000)
+        program.send(.putItem, 3_000..<20_000, taking: 1, .failed)
+        program.send(.putItem, 3_001..<20_000, in: 1)
+        #expect(program.rto == .known(0))
+    }
+
+    @Test(
+        "half of a random traffic counts when it is missing",
+        arguments: 1...20 as ClosedRange<UInt64>
+    )
+    func activeActive(seed: UInt64) throws {
+        var program = Program()
+        program.sendRandomly(0..<20_000, in: 1, seed: seed)
+        program.sendRandomly(0..<3_000, in: 0, seed: seed)
+        program.timeOut()
+        program.sendRandomly(13_000..<20_000, in: 0, seed: seed + 100)
+        #expect(program.verdict(limit: 8_000) == "broken", "\(program.rto)")
+        #expect(program.verdict(limit: 12_000) == "held", "\(program.rto)")
+    }
+
+    @Test("random pauses are no outage", arguments: 1...20 as ClosedRange<UInt64>)
+    func randomPauses(seed: UInt64) {
+        var program = Program()
+        program.sendRandomly(0..<20_000, in: 0, seed: seed)
+        #expect(program.verdict(limit: 1_000) == "held", "\(program.rto)")
+    }
+
+    @Test("the failure of a small region does not pass")
+    func smallRegion() {
+        var program = Program()
+        program.send(.putItem, 0..<20_000, every: 5, in: 1)
+        program.send(.putItem, 0..<3_000, every: 40)
+        program.send(.putItem, 3_000..<13_000, every: 40, .failed)
+        program.send(.putItem, 13_000..<20_000, every: 40)
+        #expect(program.verdict(limit: 5_000) == "undecided")
+        #expect(program.verdict(limit: 11_000) == "held")
+        #expect(
+            program.measures(isOpenLoop: true).reading(of: Subject(.rto)).value ?? 0 > 9_900_000_000
+        )
+    }
+
+    @Test("sparse traffic has bounds, and a limit between them is inconclusive")
+    func sparse() {
+        var program = Program()
+        program.send(.putItem, 0..<1)
+        program.timeOut(at: 4_000)
+        program.send(.putItem, 9_000..<20_000, every: 4_000, in: 1)
+        #expect([500, 3_000, 7_000].map(program.verdict) == ["broken", "undecided", "held"])
+        #expect(program.rto.caveat?.contains("send at least 5 per second") == true)
+    }
+
+    @Test("a burst at the start is not the normal rate")
+    func seeding() {
+        var program = self.interrupted()
+        program.send(.putItem, 0..<1_000, every: 1)
+        program.send(.getItem, 0..<10, every: 1)
+        program.send(.putItem, 4_000..<20_000, in: 1)
+        #expect(program.rto == .known(Record.ms(1_002)))
+        #expect(program.measures().recoveryNotes.first?.contains("only at its start") == true)
+    }
+
+    @Test("invalid requests are no successes")
+    func invalid() {
+        var program = Program()
+        program.send(.putItem, 0..<20_000, .invalid)
+        #expect(program.rto.value == nil)
+        program.send(.putItem, 0..<3_000)
+        #expect(program.verdict(limit: 60_000) == "broken")
+    }
+
+    @Test(
+        "only slow reads of one item are a health check",
+        arguments: [(1, 1_000, true), (5, 1_000, false), (1, 100, false)] as [(UInt64, Int, Bool)]
+    )
+    func healthCheck(keys: UInt64, interval: Int, isIgnored: Bool) throws {
+        var record = Record()
+        record.fault("region-down us-east-1", from: 3_000, until: 13_000)
+        for time in stride(from: UInt64(0), to: 20_000, by: 20) {
+            record.ask("w\(time)", key: "w", in: time < 3_000 ? 0 : 1, at: time)
+            guard time % UInt64(interval) == 0 else { continue }
+            let error = (3_000..<13_000).contains(time) ? "InternalServerError" : nil
+            record.ask(key: "k\(time / 1_000 % keys)", at: time, error: error)
+        }
+        let rto = try #require(try record.measures().reading(of: Subject(.rto)).value)
+        #expect(isIgnored ? rto == 0 : rto >= Record.ms(10_000))
+    }
+
+    @Test("a probe decides, also if every second call succeeds", arguments: [false, true])
+    func probe(isHalf: Bool) {
+        var program = Program()
+        program.send(.putItem, 0..<20_000)
+        program.observation.probe = (0..<400 as Range<UInt64>).map { number in
+            let start = Record.ms(number * 50)
+            let fails = (60..<240).contains(number) && !(isHalf && number % 2 == 1)
+            return ProbeCall(Span(start, start + Record.ms(7)), fails ? .failed : .succeeded)
+        }
+        let measures = program.measures()
+        #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_000)))
+        #expect(measures.reading(of: Subject(.latency)) == .known(Record.ms(7)))
+        #expect(measures.reading(of: Subject(.latency, kind: .putItem)) == .known(Record.ms(2)))
+        let availability: UInt64 = (241 - (isHalf ? 90 : 180)) * 1_000_000 / 241
+        #expect(measures.reading(of: Subject(.availability)) == .known(availability))
+    }
+}
