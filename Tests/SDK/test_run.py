@@ -109,10 +109,10 @@ expect: [rto < 2s, rpo < 3s, rpo > 10, late < 3s]
     assert rpo["value"] == late["value"] == pytest.approx(2, abs=0.25)
     failure = f"rto was {rto['measured']} (limit 2 s)"
     shown = subprocess.run([BINARY, "report"], env=environment(place), capture_output=True, text=True)
-    assert shown.stdout.startswith(f"FAIL: 1 of 4 expectations. {failure}\n")
+    assert shown.stdout.startswith(f"FAIL: 1 of 4 expectations failed: {failure}\n")
     assert f'<failure message="{failure}' in next(place.glob("atoll/runs/*/*.xml")).read_text()
     with report_page(browser, place) as page:
-        assert page.tab.inner_text("h1") == f"FAIL: 1 of 4 expectations. {failure}"
+        assert page.tab.inner_text("h1") == f"FAIL: 1 of 4 expectations failed: {failure}"
         assert page.tiles("RTO") == [[rto["measured"], "longest downtime", "FAIL rto < 2s"]]
         value, writes, result = page.tiles("RPO")[0]
         assert (value, result) == (rpo["measured"], "PASS rpo < 3s")

@@ -17,6 +17,6 @@ steps:
 expect:
   - spread < 1s
   - restore < 30s
-  - global again < 1m
+  - replicas ready < 1m
   - corrupt items = 0
   - lost > 400

@@ -10,10 +10,19 @@ public enum ExperimentCommands {
         in: """
             run: inject faults while a program runs, measure RPO and RTO, and give a verdict
             [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
-            (default: the busiest region goes silent at request 5, for up to 30 s)
+            (with only a program or a probe: the busiest region goes silent)
             -- PROGRAM …: the program to test; replaces the file's program
             --cluster NAME: use a cluster started with --record (default: start a new one)
             --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
+            --replication DELAY: added replication lag: aws, none, 400ms or 400ms+300ms
+            --probe URL: measure RTO, availability and latency by calling this URL or command
+            --probe-method METHOD: HTTP method (default: GET, or POST with a body)
+            --probe-body TEXT: request body; {n} becomes the number of the call
+            --probe-header HEADER: such as "Accept: text/plain"; may be repeated
+            --probe-status LIST: statuses that count as success, such as 200,404 (default: 2xx)
+            --probe-rate RATE: calls per second (default: 20/s, or 5/s for a command)
+            --probe-timeout DURATION: a slower call fails (default: 1s)
+            --probe-wait DURATION: time for the service to start (default: 60s)
             --wait: wait for the program to exit after all faults are healed
             --isolate: give the program dummy AWS credentials instead of yours
             --immediate: immediate mode: no table waiters, no stale reads within a region
@@ -27,7 +36,9 @@ public enum ExperimentCommands {
             --no-shrink: with --seeds: do not shrink
             --both: compare a simulated run with a real one
             --json: print the report as JSON
+            $ atoll run # list the built-in experiments
             $ atoll run -- npm test # test against an outage of the busiest region
+            $ atoll run --probe http://localhost:8080/ -- npm start # the same for a service
             $ atoll run lose-a-region -- python3 shop.py # a built-in experiment
             $ atoll run template.json --minute 2s # an AWS FIS template, sped up
             $ atoll run nightly.yaml --repeat 5 # your own experiment, five times
@@ -61,6 +72,7 @@ public enum ExperimentCommands {
         guard command.spec.name == "run" else {
             return try ReportCommand(command: command, console: console, version: version).run()
         }
+        if ExperimentList.isWanted(by: command) { return ExperimentList.run(command, console) }
         return try DayCommand.run(command, console)
             ?? RunCommand.run(command, console, version: version)
     }

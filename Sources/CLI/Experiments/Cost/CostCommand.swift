@@ -69,7 +69,8 @@ public struct CostCommand {
     private func prices() throws(ClusterError) -> PriceList {
         var list = PriceList.builtIn
         for path in self.command.values("--prices") {
-            let hint = "docs/how-to/cost.md describes price files and where to get AWS's."
+            let hint =
+                "Use AWS's offer file for AmazonDynamoDB, or a JSON file with the key regions."
             let file = try TextFile.read(path, limit: Self.priceLimit)
             do throws(PriceFileError) {
                 list = try PriceList(file: file.bytes).over(list)

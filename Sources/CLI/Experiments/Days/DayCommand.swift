@@ -11,15 +11,13 @@ enum DayCommand {
         else { return nil }
         var plan: DayPlan
         let outcome: DayOutcome
-        var page = "docs/reference/experiments.md"
         do throws(TopologyError) {
             let bytes = try ExperimentFiles.bytes(of: path)
-            page = "docs/how-to/capacity.md"
             guard let read = try DayPlanReader.plan(bytes, path: path) else { return nil }
             plan = read
             outcome = try DayRun.outcome(of: plan, path: path)
         } catch {
-            throw UsageError(experiment: error, see: page)
+            throw UsageError(experiment: error)
         }
         try self.take(command, into: &plan)
         let report = DayReport(plan, outcome)
@@ -36,10 +34,11 @@ enum DayCommand {
     /// Takes the options that have a meaning here, and refuses the others.
     private static func take(_ command: ParsedCommand, into plan: inout DayPlan) throws(UsageError)
     {
-        let others = [
-            "--cluster", "--wait", "--repeat", "--seeds", "--both", "--minute", "--region",
-            "--immediate",
-        ]
+        let others =
+            [
+                "--cluster", "--wait", "--repeat", "--seeds", "--both", "--minute", "--region",
+                "--immediate", "--replication",
+            ] + ProbePlan.options
         if let other = command.program.isEmpty
             ? others.first(where: { command.has($0) }) : "a program"
         {

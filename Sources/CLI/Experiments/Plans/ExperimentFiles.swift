@@ -69,22 +69,10 @@ extension ExperimentPlan {
             topology: source.topology,
             topologyText: source.bytes
         )
-        var outage = FaultRequest(
-            .regionDown(.init { ($0.region, $0.shape) = (self.busiest, "silent") })
-        )
-        outage.timing.forMs = 30_000
-        plan.steps = [
-            Step(
-                at: 0,
-                text: "region-down \(self.busiest) --shape silent --for 30s",
-                action: .fault(outage),
-                duration: .seconds(30),
-                // Late enough to show the busiest region, and early enough for a small test suite.
-                request: 5
-            )
-        ]
-        plan.expectations =
-            self.ofPrograms + [Expectation("rto < 10s", Subject(.rto), .below, .seconds(10))]
+        // Late enough to show the busiest region, and early enough for a small test suite.
+        plan.steps = [self.outageOfBusiest(seconds: 30)]
+        plan.steps[0].request = 5
+        plan.expectations = self.ofPrograms
         // A test suite says at its end what became of it.
         plan.waitsForProgram = true
         // A program that neither times out nor fails over would otherwise hang for all 30 s.
@@ -92,14 +80,44 @@ extension ExperimentPlan {
         return plan
     }
 
+    /// The same for a service with a probe, which runs until it is stopped.
+    static func standardWithProbe() throws(TopologyError) -> ExperimentPlan {
+        var plan = try self.standard()
+        (plan.name, plan.title) = ("probed-outage", "The busiest region goes silent for 15 s")
+        plan.steps = [self.outageOfBusiest(seconds: 15)]
+        plan.steps[0].at = .seconds(3)
+        plan.expectations = self.ofServices
+        (plan.waitsForProgram, plan.healsAtLimit) = (false, false)
+        return plan
+    }
+
+    private static func outageOfBusiest(seconds: UInt64) -> Step {
+        var outage = FaultRequest(
+            .regionDown(.init { ($0.region, $0.shape) = (self.busiest, "silent") })
+        )
+        outage.timing.forMs = seconds * 1_000
+        return Step(
+            at: 0,
+            text: "region-down \(self.busiest) --shape silent --for \(seconds)s",
+            action: .fault(outage),
+            duration: .seconds(seconds)
+        )
+    }
+
+    /// The default expectations of a run with a probe.
+    static var ofServices: [Expectation] {
+        [
+            Expectation("lost = 0", Subject(.lost), .equal, 0),
+            Expectation("rto < 10s", Subject(.rto), .below, .seconds(10)),
+        ]
+    }
+
     /// What is expected of a program where nobody says; where a region does not answer for longer,
     /// only one that leaves it can keep to this.
     static var ofPrograms: [Expectation] {
         let overall = Subject(.unavailable, isOverall: true)
-        return [
-            Expectation("unavailable overall < 10s", overall, .below, .seconds(10)),
-            Expectation("lost = 0", Subject(.lost), .equal, 0),
-        ]
+        return [Expectation("unavailable overall < 10s", overall, .below, .seconds(10))]
+            + self.ofServices
     }
 
     /// Stands for the region that has been asked most when a step is due.

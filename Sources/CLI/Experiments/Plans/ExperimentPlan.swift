@@ -36,7 +36,7 @@ public struct ExperimentPlan: Sendable {
         /// As it was written.
         public var text: String
         public var action: Action
-        /// How long a fault lasts; zero for what is over at once.
+        /// How long a fault lasts; zero for what is over at once, and for a lost region.
         public var duration: Nanoseconds = 0
         /// It follows the step before it, so long after that one's end; nil when it has a time.
         public var pause: Nanoseconds?
@@ -55,6 +55,14 @@ public struct ExperimentPlan: Sendable {
         }
 
         var isFault: Bool { if case .fault = self.action { true } else { false } }
+
+        /// The region that the step takes down for good.
+        var lostRegion: String? {
+            guard case .regionDown(let outage) = self.fault?.spec, self.duration == 0 else {
+                return nil
+            }
+            return outage.region
+        }
 
         var table: TableStep? { if case .table(let step) = self.action { step } else { nil } }
 
@@ -89,6 +97,9 @@ public struct ExperimentPlan: Sendable {
     /// A line for a shell that makes ready; it is not judged.
     var setup: String?
     public var traffic: Traffic?
+    var probe: ProbePlan?
+    /// The replication delay that the file or the command line put in place of the topology's.
+    var chosenReplication: ReplicationDelay?
     /// The run does not end before its program.
     var waitsForProgram = false
     /// Whether faults are healed as soon as every limit on downtime has been exceeded.
@@ -111,6 +122,16 @@ public struct ExperimentPlan: Sendable {
         case .program, .command: true
         case .load, nil: self.setup != nil || self.steps.contains { $0.action == .run }
         }
+    }
+
+    var hasLoad: Bool { if case .load = self.traffic { true } else { false } }
+
+    /// The regions that never come back.
+    var lostRegions: [String] { self.steps.compactMap(\.lostRegion) }
+
+    /// The largest limit on the RTO; nil without one.
+    var recoveryLimit: Nanoseconds? {
+        self.expectations.filter { $0.subject.figure == .rto }.map(\.limit).max()
     }
 
     /// When the last fault is over.
@@ -194,6 +215,8 @@ enum PlanLimits {
     /// The latest request at which a step can begin.
     static let requestMax: UInt64 = 10_000_000
     static let rateMax = 5_000
+    /// How long a run waits for a recovery after its last step: at least, and at most.
+    static let recoveryWait: ClosedRange<Nanoseconds> = .seconds(15)...Nanoseconds.seconds(60)
     /// Of a table that a step reads whole.
     static let itemsMax = 200_000
 }

@@ -20,10 +20,10 @@ struct LineError: Error {
 
 extension UsageError {
     /// Every fault of an experiment's file; `page` is where its keys are explained.
-    init(experiment error: TopologyError, see page: String) {
+    init(experiment error: TopologyError) {
         self.init(
             "this experiment cannot be run" + error.faults.map { "\n  \($0.description)" }.joined(),
-            hint: "\(page) lists all keys and metrics."
+            hint: "Correct it, and run it again. To list the built-in experiments: atoll run"
         )
     }
 }

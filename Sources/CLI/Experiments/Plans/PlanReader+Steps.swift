@@ -108,6 +108,16 @@ extension PlanReader {
         }
     }
 
+    /// Finds losses of regions that would leave nothing to measure.
+    mutating func checkLostRegions(_ plan: ExperimentPlan, _ line: Int?) {
+        let lost = plan.lostRegions
+        if Set(lost).count < lost.count {
+            self.report(line, "a region can be lost only once; add --for to the earlier outage")
+        } else if lost.count == plan.topology.regions.count {
+            self.report(line, "no region would survive; add --for to a region-down")
+        }
+    }
+
     /// Finds restores to a moment that will not have come.
     private mutating func checkRestores(_ steps: [ExperimentPlan.Step], _ line: Int) {
         let spoils = steps.contains { $0.table?.action == .spoil }
@@ -329,7 +339,7 @@ enum FaultLine {
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
-        guard !schedule.isEndless else {
+        guard !schedule.isEndless || fault.kind == .regionDown && !schedule.repeats else {
             let limit =
                 schedule.repeats ? "count: \(text) --count 5" : "duration: \(text) --for 30s"
             throw LineError(message: "the fault would never end; add a \(limit)")

@@ -10,7 +10,7 @@ public struct PlanReader: FileReader {
     static let keys = [
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
-        "alarms", "dax", "time", "global-endpoint",
+        "alarms", "dax", "time", "global-endpoint", "replication", "probe",
     ]
 
     public let path: String
@@ -94,9 +94,12 @@ public struct PlanReader: FileReader {
             .map(\.text)
         plan.setup = self.text(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.traffic(fields, topology)
+        plan.probe = self.probe(fields["probe"])
+        if let delay = self.replicationDelay(fields["replication"]) { plan.replicate(after: delay) }
         self.readConsistency(fields, into: &plan)
         plan.steps = self.steps(fields["steps"], topology)
         self.checkFailovers(plan, fields["steps"]?.line)
+        self.checkLostRegions(plan, fields["steps"]?.line)
         self.checkRoutes(plan, fields)
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
         self.readExpectations(fields["expect"], into: &plan)

@@ -76,9 +76,13 @@ struct ConsistencyAccount {
 
     private var prices: [JSONValue] {
         let read = self.measures.strongReadCount > 0 ? "strong read" : "read"
-        let latencies = [(RequestKind.putItem, "write"), (.getItem, read)].flatMap { kind, word in
+        let latencies = [(false, "write"), (true, read)].flatMap { isRead, word in
             self.asked.map {
-                self.row("\(word) in \(self.name($0)), p50", self.usual(kind, $0), .plain)
+                self.row(
+                    "\(word) in \(self.name($0)), p50",
+                    self.usual(ofReads: isRead, in: $0),
+                    .plain
+                )
             }
         }
         guard !self.measures.outages.isEmpty else { return latencies }
@@ -92,8 +96,8 @@ struct ConsistencyAccount {
             }
     }
 
-    private func usual(_ kind: RequestKind, _ region: RegionRank) -> String {
-        FigureText.text(self.measures.usualLatency(of: kind, in: region), .time)
+    private func usual(ofReads isRead: Bool, in region: RegionRank) -> String {
+        FigureText.text(self.measures.usualLatency(ofReads: isRead, in: region), .time)
     }
 
     // MARK: For the picture
@@ -103,8 +107,8 @@ struct ConsistencyAccount {
         let every = moments.count / Self.momentsMax + 1
         return [
             "region": .string(self.name(region)),
-            "write": .string(self.usual(.putItem, region)),
-            "read": .string(self.usual(.getItem, region)),
+            "write": .string(self.usual(ofReads: false, in: region)),
+            "read": .string(self.usual(ofReads: true, in: region)),
             "oldReads": .array(
                 stride(from: 0, to: moments.count, by: every).map { self.report.time(moments[$0]) }
             ),

@@ -20,12 +20,21 @@ enum FailureText {
             case .equal: "expected"
             }
         let shortLimit = limit.replacing(".0 ", with: " ")
-        return "\(metric.joined(separator: " ")) was \(measured) (\(bound) \(shortLimit))"
+        let name = metric.joined(separator: " ")
+        let finding =
+            switch name {
+            case "lost", "overwritten":
+                "\(measured) \(measured == "1" ? "write was" : "writes were") \(name)"
+            case _ where name.hasSuffix("s") && Int(measured) != nil:
+                "the number of \(name) was \(measured)"
+            default: "\(name) was \(measured)"
+            }
+        return "\(finding) (\(bound) \(shortLimit))"
     }
 
-    /// `1 of 4 expectations. rto was 6.9 s (limit 2 s)`, which follows `FAIL: `.
+    /// `1 of 4 expectations failed: rto was 6.9 s (limit 2 s)`, which follows `FAIL: `.
     static func summary(_ failures: [String], of total: Int) -> String {
-        let count = total > 1 ? "\(failures.count) of \(total) expectations. " : ""
+        let count = total > 1 ? "\(failures.count) of \(total) expectations failed: " : ""
         let rest = failures.count - self.listedMax
         return count + failures.prefix(self.listedMax).joined(separator: "; ")
             + (rest > 0 ? "; and \(rest) more" : "")

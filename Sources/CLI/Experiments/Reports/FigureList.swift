@@ -16,7 +16,7 @@ struct FigureList {
     }
 
     /// These rows come last so that programs find the other rows at their released positions.
-    private static let last: [Figure] = [.rpo, .rto, .degraded]
+    private static let last: [Figure] = [.rpo, .rto, .degraded, .errorWindow]
 
     var rows: [JSONValue] { self.entries.map(self.row) }
 
@@ -47,7 +47,9 @@ struct FigureList {
             subject.alarm = name
             entries.append(Entry(subject: subject, scope: name))
         }
-        return entries + Self.last.flatMap(Self.entries(of:))
+        entries += Self.last.flatMap(Self.entries(of:))
+        guard self.measures.observation.probe != nil else { return entries }
+        return entries + [Entry(subject: Subject(.latency), scope: "p99 probe")]
     }
 
     private static func entries(of figure: Figure) -> [Entry] {
@@ -59,6 +61,17 @@ struct FigureList {
 
     private static func name(_ unit: Figure.Unit) -> String { unit == .time ? "by time" : "writes" }
 
+    private static func probeDefinition(_ figure: Figure) -> String {
+        switch figure {
+        case .rto:
+            "recovery time: the longest period in which no more than half of the probe's calls "
+                + "succeeded"
+        case .availability:
+            "share of the probe's calls that succeeded, during faults and for 2 s afterwards"
+        default: "time from the start of a probe's call until its response"
+        }
+    }
+
     private func row(_ entry: Entry) -> JSONValue {
         let subject = entry.subject
         let reading = self.measures.reading(of: subject)
@@ -67,17 +80,14 @@ struct FigureList {
         let former = self.previous?.list("figures").first {
             $0["name"] == name && $0["scope"] == scope
         }
-        var why: String?
-        switch reading {
-        case .known: break
-        case .atLeast(_, let reason), .unknown(let reason): why = reason
-        }
+        let isProbe = self.measures.isFromProbe(subject)
+        let definition = isProbe ? Self.probeDefinition(subject.figure) : subject.figure.definition
         return [
             "name": name, "scope": scope, "text": .string(FigureText.text(reading, subject.unit)),
             "value": reading.value.map { FigureText.number($0, subject.unit) } ?? .null,
             "unit": .string(FigureText.word(subject.unit)),
-            "why": why.map { .string($0) } ?? .null,
-            "definition": .string(subject.figure.definition), "previous": former?["text"] ?? .null,
+            "why": reading.caveat.map { .string($0) } ?? .null,
+            "definition": .string(definition), "previous": former?["text"] ?? .null,
             "previousValue": former?["value"] ?? .null,
         ]
     }

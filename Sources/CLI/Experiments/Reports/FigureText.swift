@@ -24,7 +24,8 @@ enum FigureText {
     static func text(_ reading: Reading, _ unit: Figure.Unit) -> String {
         switch reading {
         case .known(let value): self.text(value, unit)
-        case .atLeast(let value, _): "≥ " + self.text(value, unit)
+        case .atLeast(let value, _), .never(let value, _): "≥ " + self.text(value, unit)
+        case .between(let low, let high, _): self.text(low, unit) + " to " + self.text(high, unit)
         case .unknown: "unknown"
         }
     }

@@ -55,5 +55,6 @@ struct HostComparison {
                 ? style.green("the simulated and real runs agree")
                 : style.red("the simulated and real runs differ")
         return table.rendered(style) + verdict + "\n"
+            + StoryView(json: self.real, style: style).replication
     }
 }

@@ -41,7 +41,7 @@ struct Judgement: Sendable {
         if let end = events.programEnd, end != .stopped, end != .status(0) {
             let ended = events.programEndedAt
             self.lines.append(
-                Self.broken("the program", "ends well", end.text, not: "exit 0", at: ended)
+                Self.broken("the program", "succeeds", end.text, not: "exit 0", at: ended)
             )
         }
         self.lines += events.steps.compactMap { step in
@@ -91,7 +91,8 @@ struct Judgement: Sendable {
         var reason: String?
         switch (result, reading) {
         case (.undecided(let why), _): reason = why
-        case (.broken, .atLeast(_, let why)): reason = why
+        case (.broken, _): reason = reading.caveat
+        case (.held, .between): reason = "even if every pause was an outage"
         default: break
         }
         if result != .held, self.holdsOverall(expectation, measures) {
@@ -101,12 +102,13 @@ struct Judgement: Sendable {
         }
         let measured = FigureText.text(reading, subject.unit)
         let limit = FigureText.text(expectation.limit, subject.unit)
-        let failure = FailureText.sentence(
+        var failure = FailureText.sentence(
             expectation.text,
             expectation.relation,
             measured: measured,
             limit: limit
         )
+        if case .never(_, let why) = reading { failure += ": \(why)" }
         return JudgedLine(
             text: expectation.text,
             figure: subject.figure.rawValue,
@@ -157,6 +159,7 @@ struct Judgement: Sendable {
         _ measures: Measures
     ) -> String? {
         if events.isInterrupted { return "the run was interrupted" }
+        if let problem = events.probeProblem { return problem }
         if events.isCutShort {
             return "the program was stopped before it finished, so its result is unknown"
         }

@@ -53,6 +53,7 @@ struct ReportBuilder {
             previous: self.previous,
             hasConsistency: hasKind
         )
+        let story = RunStory(self)
         let report: JSONValue = [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),
@@ -72,11 +73,11 @@ struct ReportBuilder {
             "expectations": .array(self.judgement.lines.map(self.expectation)),
             "figures": .array(figures.rows),
             "consistency": hasKind ? ConsistencyAccount(self).json : .null,
-            "timeline": self.timeline, "windows": self.windows, "writes": self.writes,
+            "timeline": self.timeline, "windows": self.windows, "writes": self.writes(story.phases),
             "runs": .null, "previousRun": self.previousRun,
             "originNs": .integer(self.origin), "faults": self.faults,
         ]
-        return report.adding(CauseView.json(self.measures.causes()))
+        return report.adding(CauseView.json(self.measures.causes())).adding(story.json)
     }
 
     private var traffic: JSONValue {
@@ -156,19 +157,7 @@ struct ReportBuilder {
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
         return [
             "start": self.time(timeline.start), "step": FigureText.seconds(Int64(timeline.step)),
-            "traffic": .array(
-                timeline.traffic.map { region in
-                    [
-                        "region": .string(region.region), "succeeded": numbers(region.served),
-                        "failed": numbers(region.failed), "unanswered": numbers(region.unanswered),
-                        "p99": .array(
-                            region.latency99.map {
-                                $0.map { FigureText.seconds(Int64($0)) } ?? .null
-                            }
-                        ),
-                    ]
-                }
-            ),
+            "traffic": .array(timeline.traffic.map(Self.lane)),
             "behind": .array(
                 timeline.behind.map { route in
                     [
@@ -179,6 +168,17 @@ struct ReportBuilder {
                 }
             ),
             "caches": .array(timeline.caches.map(Self.cache)),
+            "probe": timeline.probe.map(Self.lane) ?? .null,
+        ]
+    }
+
+    private static func lane(_ traffic: Timeline.Traffic) -> JSONValue {
+        let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
+        let latencies = traffic.latency99.map { $0.map { FigureText.seconds(Int64($0)) } ?? .null }
+        return [
+            "region": .string(traffic.region), "succeeded": numbers(traffic.served),
+            "failed": numbers(traffic.failed), "unanswered": numbers(traffic.unanswered),
+            "p99": .array(latencies),
         ]
     }
 
@@ -203,14 +203,14 @@ struct ReportBuilder {
         return .array(windows)
     }
 
-    private var writes: JSONValue {
-        let fates = self.measures.fates()
+    private func writes(_ phases: [Phase]) -> JSONValue {
+        let fates = self.measures.fates(detailedMax: Self.listedMax)
         let count = { (word: String) in JSONValue.integer(fates.count { $0.fate.word == word }) }
         return [
             "late": count("late"), "overwritten": count("overwritten"),
             "vanished": count("vanished"), "abandoned": count("abandoned"),
             "isCut": .bool(fates.count > Self.listedMax),
-            "listed": .array(fates.prefix(Self.listedMax).map(self.write)),
+            "listed": .array(fates.prefix(Self.listedMax).map { self.write($0, phases) }),
         ]
     }
 
@@ -219,7 +219,7 @@ struct ReportBuilder {
         write.hasPrefix("operation-") ? "write \(write.dropFirst("operation-".count))" : write
     }
 
-    private func write(_ fate: WriteFate) -> JSONValue {
+    private func write(_ fate: WriteFate, _ phases: [Phase]) -> JSONValue {
         let detail: String
         switch fate.fate {
         case .late(let region, let time):
@@ -227,16 +227,25 @@ struct ReportBuilder {
                 time.map { "reached \(region) after \(Figures.duration($0))" }
                 ?? "had not reached \(region) at the end"
         case .overwritten(let write, let region):
-            detail = "by concurrent \(Self.name(write)) in \(region)"
+            let winner = write.map { "concurrent \(Self.name($0))" } ?? "a concurrent write"
+            detail = "by \(winner) in \(region)"
+        case .vanished where self.measures.observation.lostRegions.contains(fate.region):
+            detail = "not replicated before \(fate.region) was lost"
         case .vanished: detail = "missing in every region, and not overwritten"
         case .abandoned(let table):
             detail = "missing from \(table), the table that clients switched to"
+        }
+        let phase = fate.lostAt.flatMap { time in
+            phases.last { $0.span.from <= time } ?? phases.first
         }
         return [
             "table": .string(fate.table), "key": .string(fate.key),
             "write": .string(Self.name(fate.write)),
             "region": .string(fate.region), "at": self.time(fate.acknowledgedAt),
             "fate": .string(fate.fate.word), "detail": .string(detail),
+            "value": fate.value.map { .string($0) } ?? .null,
+            "winningValue": fate.winningValue.map { .string($0) } ?? .null,
+            "phase": phase.map { .string($0.name.rawValue) } ?? .null,
         ]
     }
 

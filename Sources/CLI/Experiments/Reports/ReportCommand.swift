@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import Glibc
@@ -71,8 +72,10 @@ struct ReportCommand {
             )
         }
         let name = self.command.value("--cluster")
-        let (cluster, now) = try MainLoop.run { loop throws(ClusterError) in
-            (try await RunCluster.running(name, on: loop), loop.now)
+        let (cluster, replication, now) = try MainLoop.run { loop throws(ClusterError) in
+            let cluster = try await RunCluster.running(name, on: loop)
+            let status = try? await cluster.call(SupervisorAPI.status, timeoutMilliseconds: 10_000)
+            return (cluster, status?.replication, loop.now)
         }
         let measures = try RealRun.measures(
             cluster.records,
@@ -81,7 +84,8 @@ struct ReportCommand {
             now: now
         )
         let plan = try self.plan(of: cluster.state, text)
-        let events = Self.events(measures)
+        var events = Self.events(measures)
+        events.replication = ReplicationModel(reported: replication)
         let directory = try RunDirectory.make(plan.name)
         let identity = RunIdentity(
             atoll: self.version,

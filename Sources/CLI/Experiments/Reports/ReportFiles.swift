@@ -79,10 +79,16 @@ public enum JUnit {
               <testsuite name="\(Escape.xml(json["title"]?.string ?? name))" \
             tests="\(cases.count)" failures="\(failures)" errors="\(isUndecided ? 1 : 0)" \
             time="\(json["end"]?.numberText ?? "0")">
-            \(cases.joined())  </testsuite>
+            \(self.properties(json))\(cases.joined())  </testsuite>
             </testsuites>
 
             """
+    }
+
+    private static func properties(_ json: JSONValue) -> String {
+        guard let model = json["replication"], let text = model["text"]?.string else { return "" }
+        let value = Escape.xml(text + (model["warning"]?.string.map { ". " + $0 } ?? ""))
+        return "    <properties><property name=\"replication\" value=\"\(value)\"/></properties>\n"
     }
 
     /// `rto was 6.9 s (limit 2 s), first breach at 7 s`.

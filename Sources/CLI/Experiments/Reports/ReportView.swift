@@ -10,8 +10,13 @@ struct ReportView {
     let style: TextStyle
 
     var text: String {
-        SideBySide.table(of: self.json, self.style) + self.headline + self.expectations
-            + self.failover + self.figures + self.faultTimes + self.causes + self.buildWarning
+        let story = StoryView(json: self.json, style: self.style)
+        let parts = [
+            SideBySide.table(of: self.json, self.style), self.headline, self.expectations,
+            self.failover, self.figures, self.faultTimes, story.text, story.losses, self.causes,
+            story.replication, self.buildWarning,
+        ]
+        return parts.joined()
     }
 
     /// A simulation's times are virtual, so the build does not affect them.
@@ -100,8 +105,9 @@ struct ReportView {
         let steps = self.json.list("steps").filter { $0["startDelay"]?.numberText != nil }
         guard !steps.isEmpty else { return "" }
         let spans = steps.map { step in
-            ["from", "until"].map { step[$0]?.numberText.map(Self.rounded) ?? "?" }
-                .joined(separator: "–") + " s"
+            let from = step["from"]?.numberText.map(Self.rounded) ?? "?"
+            let until = step["until"]?.numberText.map(Self.rounded)
+            return until.map { "\(from)–\($0) s" } ?? "from \(from) s"
         }
         let delays = steps.flatMap { [$0["startDelay"], $0["endDelay"]] }.compactMap {
             $0?.numberText.flatMap(Double.init)
@@ -112,8 +118,8 @@ struct ReportView {
     }
 
     /// To a tenth, cut off.
-    private static func rounded(_ number: String) -> String {
-        guard let dot = number.firstIndex(of: ".") else { return number }
+    static func rounded(_ number: String) -> String {
+        guard let dot = number.firstIndex(of: ".") else { return number + ".0" }
         return String(number[..<(number.index(dot, offsetBy: 2))])
     }
 }

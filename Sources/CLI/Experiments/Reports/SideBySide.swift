@@ -51,6 +51,7 @@ public struct SideBySide {
         for key in ["format", "atoll", "title", "host", "seed", "startedAt", "regions", "runs"] {
             json[key] = self.reports[0][key]
         }
+        json["replication"] = self.reports[0]["replication"]
         return json
     }
 

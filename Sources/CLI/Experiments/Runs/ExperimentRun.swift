@@ -2,12 +2,14 @@ import CommandKit
 import ControlAPI
 import DNSFailover
 import EventLoop
+import ExperimentMetrics
 import Glibc
 import JSON
 import Primitives
 import TableTemplates
 import TemporaryClusters
 import Topology
+import UserText
 
 /// Runs an experiment on a real cluster, and leaves a record to measure.
 ///
@@ -23,13 +25,14 @@ import Topology
     let loop: EventLoop
     let cluster: RunCluster
     let progress: RunProgress
-    private(set) var events = RunEvents()
-    private var live: LiveTraffic
-    private var program: RunProgram?
+    var events = RunEvents()
+    var live: LiveTraffic
+    var program: RunProgram?
     /// What they leave in the background, such as a function behind a port, serves until the end.
     private var setups: [RunProgram] = []
-    private var load: LoadGenerator?
-    private let steps: StepTaker
+    var load: LoadGenerator?
+    private(set) var probe: Probe?
+    let steps: StepTaker
     private let barriers: StepBarriers
     private let runbook: Runbook
     /// Steps that have begun, and that have not ended with all that follow them.
@@ -47,9 +50,9 @@ import Topology
     )
     private var state = LiveVerdict.State.preparing
     /// All that is to be measured has happened; only the program is not at its end.
-    private var isMeasured = false
-    private var isEnded = false
-    private var isInterrupted: Bool { self.events.isInterrupted }
+    var isMeasured = false
+    var isEnded = false
+    var isInterrupted: Bool { self.events.isInterrupted }
 
     init(
         _ plan: ExperimentPlan,
@@ -98,8 +101,8 @@ import Topology
         await self.cluster.beginTraffic()
         let requestsBefore = await self.cluster.requestCount()
         try await self.startTrafficAndBarriers()
-        await self.waitForFirstRequest()
-        if self.program?.end != nil, !self.isInterrupted,
+        if self.probe == nil { await self.waitForFirstRequest() }
+        if self.program?.end != nil, !self.isInterrupted, self.probe == nil,
             await self.cluster.isUnused(since: requestsBefore)
         {
             self.progress.console.warnOfNoRequests()
@@ -122,14 +125,17 @@ import Topology
         await self.runbook.inspect()
         if self.plan.isRouted { self.events.routes = await self.cluster.routes() }
         self.events.findings = self.runbook.findings
+        self.events.observation.lostRegions = self.steps.lostRegions
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
     }
 
     /// How things stand, for whoever watches the cluster's page.
-    private func glance() -> LiveVerdict.Glance {
+    func glance() -> LiveVerdict.Glance {
         var glance = LiveVerdict.Glance(state: self.state, events: self.events)
         glance.events.findings = self.runbook.findings
+        glance.events.observation.probe = self.probe?.calls
+        glance.events.observation.lostRegions = self.steps.lostRegions
         if let load = self.load { glance.events.caches = load.caches }
         let faults = self.steps.results.filter {
             $0.step.isFault || $0.step.table?.action == .spoil
@@ -240,9 +246,13 @@ import Topology
             self.plan.steps[index].barrier.map { (index: index, barrier: $0) }
         }
         let groups = Dictionary(grouping: heads, by: \.barrier.request).sorted { $0.key < $1.key }
+        if let plan = self.plan.probe {
+            try self.startTraffic()
+            guard await self.startProbe(plan) else { return }
+        }
         try await self.barriers.start(groups.map { $0.value[0].barrier })
         do throws(ClusterError) {
-            try self.startTraffic()
+            if self.probe == nil { try self.startTraffic() }
         } catch {
             for group in groups { await self.barriers.release(group.key) }
             throw error
@@ -287,8 +297,42 @@ import Topology
             self.steps.load = generator
             self.runbook.onUse = { generator.use($0) }
             generator.start()
+        case nil where self.plan.probe != nil: break
         case nil: self.progress.say("no program: measuring all clients of the cluster")
         }
+    }
+
+    /// Waits for the probe's first success, from which the steps count, and starts its schedule.
+    private func startProbe(_ plan: ProbePlan) async -> Bool {
+        let lines = self.environment.program.lines
+        let directory = plan.directory ?? self.plan.directory
+        let probe = Probe(plan, environment: lines, directory: directory, on: self.loop)
+        self.probe = probe
+        self.progress.say("probe: \(Escape.terminal(plan.text)), \(plan.callsPerSecond)/s")
+        let begun = self.loop.now
+        var saidAt = begun
+        while !self.isInterrupted {
+            let start = self.loop.now
+            guard let failure = await probe.tryOnce() else {
+                self.events.firstRequest = start
+                probe.start()
+                return true
+            }
+            let end = self.program?.end.map { "the program ended (\($0.text)) before it" }
+            if failure.isPermanent || end != nil || self.loop.now > begun + plan.wait
+                || self.cluster.isGone
+            {
+                self.events.probeProblem =
+                    "the probe never succeeded, so no fault was injected: \(end ?? failure.text)"
+                return false
+            }
+            if self.loop.now > saidAt + .seconds(5) {
+                saidAt = self.loop.now
+                self.progress.say("waiting for the probe to succeed: \(failure.text)")
+            }
+            await self.loop.sleep(milliseconds: 200)
+        }
+        return false
     }
 
     private func waitForFirstRequest() async {
@@ -340,6 +384,7 @@ import Topology
         }
         for (time, index) in heads.sorted(by: <) {
             guard await self.wait(until: time) else { break }
+            self.steps.name(index, busiest: self.live.busiest ?? self.cluster.state.regions[0].name)
             self.startConcurrently {
                 let end = await self.begin(index, due: origin + steps[index].at)
                 await self.takeChain(after: index, end: end)
@@ -431,7 +476,7 @@ import Topology
     /// A fault that begins at a request has taken effect when this returns.
     private func begin(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
         let step = self.plan.steps[index]
-        guard step.isFault, step.duration > 0 else {
+        guard step.isFault, step.duration > 0 || step.lostRegion != nil else {
             await self.take(step, index, due: due)
             return self.loop.now
         }
@@ -487,7 +532,7 @@ import Topology
     }
 
     /// Passes some time, in which the progress is told.
-    private func pause(until time: Nanoseconds = .max) async {
+    func pause(until time: Nanoseconds = .max) async {
         let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
         await self.loop.sleep(milliseconds: rest)
         if self.events.programEndedAt == nil, self.program?.end != nil {
@@ -497,99 +542,5 @@ import Topology
         self.progress.glance(at: self.loop.now - min(self.loop.now, self.origin)) {
             self.live.glance(at: self.loop.now)
         }
-    }
-
-    // MARK: After
-
-    /// What a program that is waited for may have broken for its own ends is healed after its end.
-    private func healAndStopTraffic() async {
-        let isInUse = self.plan.waitsForProgram && self.program?.end == nil
-        await self.steps.heal(isInUse: isInUse)
-        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
-        if !isBroken {
-            await self.converge()
-            await self.followClients()
-        }
-        await self.stopTraffic()
-        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
-        guard isBroken else { return }
-        await self.steps.heal(isInUse: false)
-        await self.converge()
-    }
-
-    private func converge() async {
-        self.events.isClusterGone = self.cluster.isGone
-        if let loss = self.steps.loss {
-            self.events.difference = loss
-            return
-        }
-        self.progress.say("healed; waiting for replication to catch up")
-        do throws(ClusterError) {
-            switch try await self.cluster.compareRegions() {
-            case .equal: self.events.difference = nil
-            case .different: self.events.difference = "the regions differ"
-            case .undecided: self.events.difference = "not every region could be compared"
-            }
-        } catch {
-            self.events.difference = error.message
-        }
-    }
-
-    /// Whether writes are lost is not known while they are on their way.
-    private func awaitLastWrites() async {
-        guard self.events.difference == nil, !self.cluster.isGone else { return }
-        // What was asked for last is written although its client is gone, and a comparison waits
-        // only for what was written before it. On a shared cluster others go on asking.
-        let deadline = self.loop.now + 5_000_000_000
-        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
-            await self.loop.sleep(milliseconds: 20)
-        }
-        // What has not arrived by then, the figures tell.
-        _ = try? await self.cluster.compareRegions()
-    }
-
-    /// At least, and at most: clients need their time to come back.
-    private static let aftermath: (least: Nanoseconds, most: Nanoseconds) = (
-        .seconds(2), .seconds(15)
-    )
-
-    /// Goes on until nobody waits in vain any more, so that it is known how long clients did.
-    private func followClients() async {
-        guard self.events.firstRequest != nil, self.program?.end == nil else { return }
-        let start = self.loop.now
-        while !self.isInterrupted, self.program?.end == nil {
-            let span = self.loop.now - start
-            let isServed = self.live.failing(at: self.loop.now).isEmpty
-            if span > Self.aftermath.most || span > Self.aftermath.least && isServed { return }
-            await self.pause()
-        }
-    }
-
-    private func stopTraffic() async {
-        self.live.look()
-        if let program = self.program {
-            if self.plan.waitsForProgram, !self.isInterrupted, program.end == nil {
-                self.progress.say("waiting for the program to exit; Ctrl-C stops it")
-                self.isMeasured = true
-                while !self.isEnded, program.end == nil, !self.cluster.isGone {
-                    await self.pause()
-                }
-                self.isMeasured = false
-                self.events.isCutShort = program.end == nil
-            } else if program.end == nil, !self.isInterrupted {
-                self.progress.say(
-                    "experiment finished: stopping the program (use --wait to let it finish)"
-                )
-            }
-            if program.end == nil { self.events.programStoppedAt = self.loop.now }
-            if self.events.isCutShort { await program.interrupt() }
-            if await !program.stop() { self.events.isCutShort = true }
-            // How it takes a Ctrl-C is no verdict on what it did.
-            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
-            self.events.programEnd = isNoVerdict ? .stopped : program.end
-        }
-        guard let load = self.load else { return }
-        self.events.attempts = await load.stop()
-        self.events.caches = load.caches
     }
 }

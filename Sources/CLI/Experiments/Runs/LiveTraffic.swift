@@ -127,6 +127,9 @@ struct LiveTraffic {
         return zip(glance, self.totals).filter { $1 > 0 }.map(\.0)
     }
 
+    /// The region that has received the most requests; nil before the first.
+    var busiest: String? { zip(self.counts, self.totals).max { $0.1 < $1.1 }?.0.name }
+
     /// Requests that wait for more than a second.
     func waiting(at now: HistoryTime) -> Int {
         self.open.values.count { $0.time + 1_000_000_000 < now }

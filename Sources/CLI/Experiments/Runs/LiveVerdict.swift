@@ -108,22 +108,31 @@ import UserText
         await self.show(self.look(), judgement.result.word)
     }
 
-    private func measure(_ events: RunEvents) async {
+    /// The record may lack requests that are more recent than this.
+    private static let recordingDelay: Nanoseconds = .milliseconds(500)
+
+    /// Measures the record as it is by now on another thread; nil if it cannot be read.
+    func evaluate<Value: Sendable>(
+        _ events: RunEvents,
+        _ read: @escaping @Sendable (Measures) -> Value
+    ) async -> Value? {
         var events = events
         events.attempts = self.attempts()
         let (records, now) = (self.cluster.records, self.loop.now)
-        let (plan, expectations) = (self.plan, self.plan.expectations)
-        let readings = await Aside.run(on: self.loop) { [events] () -> [Reading]? in
-            let measures = try? RealRun.measures(
-                records,
-                events,
-                since: events.firstRequest ?? 0,
-                now: now,
-                isLive: true
+        events.observation.until = events.observation.until ?? now - Self.recordingDelay
+        return await Aside.run(on: self.loop) { [events] in
+            let since = events.firstRequest ?? 0
+            return try? read(
+                RealRun.measures(records, events, since: since, now: now, isLive: true)
             )
-            return measures.map(plan.withAlarms).map { measures in
-                expectations.map { measures.reading(of: $0.subject) }
-            }
+        }
+    }
+
+    private func measure(_ events: RunEvents) async {
+        let (plan, expectations) = (self.plan, self.plan.expectations)
+        let readings = await self.evaluate(events) { found in
+            let measures = plan.withAlarms(found)
+            return expectations.map { measures.reading(of: $0.subject) }
         }
         guard let readings else { return }
         self.lines = zip(expectations, readings).map { self.line($0, $1) }

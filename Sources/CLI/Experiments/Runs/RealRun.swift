@@ -67,9 +67,10 @@ struct RealRun {
         do throws(ClusterError) {
             let since = loop.now
             let cluster: RunCluster
+            var replication: ReplicationModel?
             if let name = self.cluster {
                 cluster = try await RunCluster.running(name, on: loop)
-                try await self.checkTime(of: cluster)
+                replication = try await self.checkSettings(of: cluster)
             } else {
                 let count = Figures.count(self.plan.topology.regions.count, "region")
                 self.progress.say("starting \(count)")
@@ -78,13 +79,15 @@ struct RealRun {
                     self.plan.topology,
                     in: directory,
                     isImmediate: self.plan.isImmediate,
+                    replication: self.plan.chosenReplication,
                     on: loop
                 )
             }
             self.progress.say("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
-                let events = try await run.run()
+                var events = try await run.run()
+                events.replication = replication
                 let traffic = await cluster.traffic()
                 var outcome = try await self.judge(
                     events,
@@ -97,10 +100,10 @@ struct RealRun {
                 let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
                 // Whoever wants the verdict gets it without the film, too.
                 outcome.kept.film = await cluster.film(lastSeconds: seconds)
-                await cluster.stop()
+                await run.releaseCluster()
                 return .success(outcome)
             } catch {
-                await cluster.stop()
+                await run.releaseCluster()
                 throw error
             }
         } catch {
@@ -108,11 +111,23 @@ struct RealRun {
         }
     }
 
-    /// At another scale the times of the file would mean something else.
-    @MainLoop private func checkTime(of cluster: RunCluster) async throws(ClusterError) {
-        let time = self.plan.time
-        let factor = try await cluster.call(SupervisorAPI.status).time ?? 1
-        guard factor != time.factor else { return }
+    /// Rejects a running cluster whose settings contradict the plan, and returns its model.
+    @MainLoop private func checkSettings(of cluster: RunCluster) async throws(ClusterError)
+        -> ReplicationModel
+    {
+        let status = try await cluster.call(SupervisorAPI.status)
+        let model = ReplicationModel(reported: status.replication)
+        if let delay = self.plan.chosenReplication, delay != model.delay {
+            let name = ReplicationModel(delay).name
+            throw ClusterError(
+                "the experiment's replication is \(name), but that of \(cluster.state.name) is "
+                    + model.name,
+                hint: "Omit --cluster, or restart the cluster: atoll up --replication \(name)"
+            )
+        }
+        // At another scale the times of the file would mean something else.
+        let (time, factor) = (self.plan.time, status.time ?? 1)
+        guard factor != time.factor else { return model }
         throw ClusterError(
             "the experiment's time scale is ×\(time.factor), but \(cluster.state.name) "
                 + "runs at ×\(factor)",
@@ -179,6 +194,7 @@ struct RealRun {
             findings: events.findings,
             caches: events.caches,
             routes: events.routes,
+            observation: events.observation,
             since: max(since, events.firstRequest ?? 0)
         )
     }

@@ -4,7 +4,7 @@ import DNSFailover
 public import EventLoop
 import ExperimentMetrics
 import Glibc
-import Primitives
+public import Primitives
 public import TemporaryClusters
 public import Topology
 
@@ -18,9 +18,10 @@ extension RunCluster {
         in directory: RunDirectory,
         isRecorded: Bool = true,
         isImmediate: Bool = false,
+        replication: ReplicationDelay? = nil,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
-        let launch = ClusterLaunch(
+        var launch = ClusterLaunch(
             topologyFile: directory.topology,
             name: topology.name,
             root: directory.cluster,
@@ -30,6 +31,7 @@ extension RunCluster {
             isImmediate: isImmediate,
             firstPortOffset: Int(getpid()) % 20 * 500
         )
+        if let replication { launch.options = ["--replication", replication.text] }
         return try await self.start(topology, launch, on: loop)
     }
 

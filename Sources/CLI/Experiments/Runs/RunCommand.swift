@@ -28,7 +28,7 @@ struct RunCommand {
         do throws(TopologyError) {
             plan = try self.plan(command, regions: regions, time)
         } catch {
-            throw UsageError(experiment: error, see: "docs/reference/experiments.md")
+            throw UsageError(experiment: error)
         }
         let region = command.value("--region")
         if !plan.setTemplates(region: region, minute: minute), region != nil || minute != nil {
@@ -42,6 +42,8 @@ struct RunCommand {
             plan.expectationsByKind = [:]
         }
         try self.chooseKind(command, of: &plan)
+        try self.chooseReplication(command, of: &plan)
+        try self.chooseProbe(command, of: &plan)
         let progress = RunProgress(console, isForPrograms: command.has("--json"))
         return try RunCommand(
             command: command,
@@ -50,6 +52,37 @@ struct RunCommand {
             plan: plan,
             progress: progress
         ).run()
+    }
+
+    private static func chooseReplication(_ command: ParsedCommand, of plan: inout ExperimentPlan)
+        throws(UsageError)
+    {
+        guard let text = command.value("--replication") else { return }
+        guard let delay = try? ReplicationDelay(text: text) else {
+            throw UsageError(
+                "--replication \(text) is not a valid delay",
+                hint: "Use \(ReplicationModel.forms)."
+            )
+        }
+        plan.replicate(after: delay)
+    }
+
+    private static func chooseProbe(_ command: ParsedCommand, of plan: inout ExperimentPlan)
+        throws(UsageError)
+    {
+        plan.probe = try ProbePlan.of(command, file: plan.probe)
+        guard plan.probe != nil else { return }
+        // The load would meet the faults, and the probe would pass without having met any.
+        guard !plan.hasLoad else {
+            throw UsageError(
+                "a probe needs your service, but this experiment generates its own load",
+                hint: "Start the service in place of the load: -- python3 service.py"
+            )
+        }
+        guard let option = ["--simulate", "--seeds", "--both"].first(where: command.has) else {
+            return
+        }
+        throw UsageError("a probe cannot be simulated", hint: "Omit \(option).")
     }
 
     /// Takes `--consistency`; a plan that is not of both kinds is of one afterwards.
@@ -107,13 +140,14 @@ struct RunCommand {
             let home = command.value("--region") ?? regions?.first
             if var file = try TemplateFile.read(path, home: home) {
                 file.region = command.value("--region")
-                let hasProgram = !command.program.isEmpty
+                let hasProgram = !command.program.isEmpty || command.has("--probe")
                 plan = try .around(file, at: path, regions: regions, hasProgram: hasProgram)
+                if command.has("--probe") { plan.expectations = ExperimentPlan.ofServices }
             } else {
                 plan = try .read(path, time: time)
             }
         } else {
-            plan = try .standard()
+            plan = command.has("--probe") ? try .standardWithProbe() : try .standard()
         }
         plan.topology = plan.topology.scaled(by: time)
         if !command.program.isEmpty { plan.traffic = .command(command.program) }
@@ -222,7 +256,7 @@ struct RunCommand {
     private func line(isReal: Bool) -> String {
         var words = ["atoll", "run"] + self.command.positionals
         let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
-        for option in options + ["--time"] {
+        for option in options + ["--time", "--replication"] + ProbePlan.options {
             words += self.command.values(option).flatMap { [option, $0] }
         }
         if let choice = self.plan.consistency { words += ["--consistency", choice.rawValue] }

@@ -95,7 +95,7 @@ public struct RunDirectory: Sendable {
     public static func lack(of word: String?) -> ClusterError {
         let names = self.names
         return ClusterError(
-            word.map { "unknown run \($0)" } ?? "there are no runs here",
+            word.map { "unknown run \($0)" } ?? "there are no runs in this folder",
             hint: names.isEmpty
                 ? "Start one: atoll run -- PROGRAM"
                 : "Available runs: \(names.joined(separator: ", "))."

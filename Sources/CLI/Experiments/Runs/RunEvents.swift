@@ -40,7 +40,7 @@ struct StepResult: Sendable {
 
 /// What a run did, before anything is measured.
 struct RunEvents: Sendable {
-    /// The program's first request, on the record's clock.
+    /// The program's first request, or the probe's first success, on the record's clock.
     var firstRequest: Nanoseconds?
     var steps: [StepResult] = []
     var programEnd: RunProgram.End?
@@ -64,6 +64,13 @@ struct RunEvents: Sendable {
     var caches = CacheLog()
     /// What the global endpoint did; nil without one.
     var routes: [RouteChange]?
+    var observation = Observation()
+    /// The number of the probe's failed calls, by cause.
+    var probeFailures: [String: Int] = [:]
+    /// Why the probe never succeeded, so that no fault was injected.
+    var probeProblem: String?
+    /// The model of a cluster that the run did not start.
+    var replication: ReplicationModel?
 }
 
 extension RouteChange {

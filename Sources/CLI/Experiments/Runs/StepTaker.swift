@@ -20,6 +20,8 @@ import TemporaryClusters
     private var programs: [RunProgram] = []
     private var templates: [TemplateRun] = []
     private var faults: [String] = []
+    /// The faults that take a region down for good; they are not among ``faults``.
+    private var losses: [(id: String, region: String)] = []
     /// Questions in a row that the cluster did not answer.
     private var silentCount = 0
     /// Why nobody answers any more; nil while somebody does.
@@ -140,8 +142,17 @@ import TemporaryClusters
         if isTimed { self.results[index].startDelay = fault.startDelayMs.map { .milliseconds($0) } }
         self.results[index].fault = fault.id
         self.results[index].proof = JSONValue(encoding: fault.measurements)
-        self.faults.append(fault.id)
+        guard let region = step.lostRegion else { return self.faults.append(fault.id) }
+        self.losses.append((fault.id, region))
     }
+
+    /// The regions that have been taken down for good so far.
+    var lostRegions: [String] { self.losses.map(\.region) }
+
+    /// Brings the lost regions back, for the other users of a cluster that outlives the run.
+    func restoreLostRegions() async { await self.heal(self.losses.map(\.id)) }
+
+    private func isLoss(_ fault: FaultStatus) -> Bool { self.losses.contains { $0.id == fault.id } }
 
     /// Returns when every process has confirmed a step's fault, or its injection has ended.
     ///
@@ -202,7 +213,7 @@ import TemporaryClusters
             let list = try await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
             self.silentCount = 0
             return list.faults.contains {
-                self.faults.contains($0.id) || self.cluster.isOwn && counts($0)
+                self.faults.contains($0.id) || self.cluster.isOwn && !self.isLoss($0) && counts($0)
             }
         } catch {
             self.silentCount += 1
@@ -217,7 +228,14 @@ import TemporaryClusters
     /// `isInUse`: a program has yet to do its work, and may have broken something to that end.
     func heal(isInUse: Bool) async {
         guard self.loss == nil, await self.isBroken(or: { _ in !isInUse }) else { return }
-        let ids: [String?] = self.cluster.isOwn ? [nil] : self.faults
+        guard self.cluster.isOwn else { return await self.heal(self.faults) }
+        guard !self.losses.isEmpty else { return await self.heal([nil]) }
+        let list = try? await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
+        await self.heal(list?.faults.filter { !self.isLoss($0) }.map(\.id) ?? self.faults)
+    }
+
+    /// The ID nil stands for every fault.
+    private func heal(_ ids: [String?]) async {
         for id in ids {
             // Healing a fault that has already ended fails.
             _ = try? await self.cluster

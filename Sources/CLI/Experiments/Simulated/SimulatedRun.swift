@@ -25,10 +25,19 @@ struct SimulatedRun {
         let faults: [[PlannedFault]]
         let caches: SimulatedCaches
         let routes: RoutePlan?
+        /// How long the clients send requests.
+        let duration: Nanoseconds
 
         init(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
             self.plan = plan
-            self.faults = try SimulatedFaults(plan, load).planned(plan.steps)
+            let lossAftermath = plan.simulatedRecoveryWait + SimulatedLoss.margin(of: plan)
+            self.duration =
+                plan.end + (plan.lostRegions.isEmpty ? SimulatedRun.aftermath : lossAftermath)
+            var steps = plan.steps
+            for index in steps.indices where steps[index].lostRegion != nil {
+                steps[index].duration = self.duration - steps[index].at
+            }
+            self.faults = try SimulatedFaults(plan, load).planned(steps)
             self.caches = try SimulatedCaches(plan, load)
             self.routes = try RoutePlan(plan, load)
         }
@@ -159,7 +168,7 @@ struct SimulatedRun {
             seed: seed,
             plan: self.cluster,
             workload: self.workload,
-            duration: timed.plan.end + Self.aftermath
+            duration: timed.duration
         )
         scenario.workload.failovers = timed.caches.failovers
         scenario.faults = timed.faults.flatMap { $0 }
@@ -190,6 +199,7 @@ struct SimulatedRun {
             let begin = report.clientsBegan.nanoseconds + step.at
             let end = begin + SimulatedFaults.duration(of: step)
             var result = StepResult(step: step, begunAt: begin, endedAt: end)
+            if step.lostRegion != nil { result.endedAt = nil }
             let effects = places.reduce(0) { $0 + (report.faultEffects[$1] ?? 0) }
             if step.selectsRequests { result.note(hits: effects, lack: nil) }
             if case .deliver = step.action { result.note(delivered: Int(effects)) }
@@ -203,14 +213,22 @@ struct SimulatedRun {
     /// What a run did and showed; nil when the cluster itself went wrong, which is no figure.
     func result(of report: Simulation.Report) -> (events: RunEvents, measures: Measures)? {
         guard report.failures.isEmpty, let history = report.history else { return nil }
+        let began = report.clientsBegan.nanoseconds
+        let timed = self.timed(seed: report.seed)
+        let cut = began + timed.duration
+        let loss =
+            self.plan.lostRegions.isEmpty
+            ? nil : SimulatedLoss(trafficEnd: cut - SimulatedLoss.margin(of: self.plan), cut: cut)
         var log = RunLog(host: .simulation)
-        for event in history.events {
+        for event in loss?.events(of: history) ?? history.events {
             guard (try? log.add(event, history.names)) != nil else { return nil }
         }
-        let began = report.clientsBegan.nanoseconds
         var events = RunEvents()
         events.firstRequest = began
-        let timed = self.timed(seed: report.seed)
+        if let loss {
+            events.observation.lostRegions = self.plan.lostRegions
+            (events.observation.ending, events.observation.until) = (.complete, loss.trafficEnd)
+        }
         events.steps = Self.results(of: timed, report)
         self.restores.tell(report.restores, to: &events)
         if let (outcome, end) = report.watched,
@@ -226,17 +244,19 @@ struct SimulatedRun {
         // As the steps have them: one of them may be many faults of the simulation.
         let outages = timed.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at
-            let end = begin + SimulatedFaults.duration(of: step)
+            let end = step.lostRegion == nil ? begin + SimulatedFaults.duration(of: step) : nil
             return Outage(name: "", text: step.text, from: begin, until: end)
         }
         let measures = Measures(
             log,
             history.names,
-            attempts: report.routes?.attempts(log.attempts),
+            attempts: report.routes?.attempts(log.attempts)
+                .filter { $0.start < loss?.trafficEnd ?? .max },
             outages: outages,
             findings: events.findings,
             caches: timed.caches.log(of: report, log, history.names),
             routes: report.routes.map { RouteChange.all(of: $0.events) },
+            observation: events.observation,
             since: began
         )
         return (events, self.plan.withAlarms(measures))

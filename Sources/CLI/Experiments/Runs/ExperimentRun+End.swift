@@ -1,0 +1,145 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import ExperimentMetrics
+import Primitives
+import TemporaryClusters
+
+/// The end of a run: it heals the faults, waits for the recovery, and stops the traffic.
+extension ExperimentRun {
+    /// What a program that is waited for may have broken for its own ends is healed after its end.
+    func healAndStopTraffic() async {
+        let isInUse = self.plan.waitsForProgram && self.program?.end == nil
+        await self.steps.heal(isInUse: isInUse)
+        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
+        if !isBroken {
+            await self.converge()
+            await self.followClients()
+        }
+        await self.stopTraffic()
+        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
+        guard isBroken else { return }
+        await self.steps.heal(isInUse: false)
+        await self.converge()
+    }
+
+    private func converge() async {
+        self.events.isClusterGone = self.cluster.isGone
+        if let loss = self.steps.loss {
+            self.events.difference = loss
+            return
+        }
+        // A lost region never catches up, and the others are awaited when the traffic has stopped.
+        guard self.steps.lostRegions.isEmpty else { return }
+        let heal = self.events.firstRequest == nil ? "" : "healed; "
+        self.progress.say(heal + "waiting for replication to catch up")
+        do throws(ClusterError) {
+            switch try await self.cluster.compareRegions() {
+            case .equal: self.events.difference = nil
+            case .different: self.events.difference = "the regions differ"
+            case .undecided: self.events.difference = "not every region could be compared"
+            }
+        } catch {
+            self.events.difference = error.message
+        }
+    }
+
+    /// Whether writes are lost is not known while they are on their way.
+    func awaitLastWrites() async {
+        guard self.events.difference == nil, !self.cluster.isGone else { return }
+        guard self.steps.lostRegions.isEmpty else { return await self.awaitSurvivors() }
+        // What was asked for last is written although its client is gone, and a comparison waits
+        // only for what was written before it. On a shared cluster others go on asking.
+        let deadline = self.loop.now + 5_000_000_000
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
+            await self.loop.sleep(milliseconds: 20)
+        }
+        // What has not arrived by then, the figures tell.
+        _ = try? await self.cluster.compareRegions()
+    }
+
+    /// Waits until the surviving regions have each other's writes, or for a minute.
+    private func awaitSurvivors() async {
+        let deadline = self.loop.now + .seconds(60)
+        repeat {
+            // The nodes' parts of the record lag behind the gateway's.
+            await self.loop.sleep(milliseconds: 1_000)
+        } while await self.verdict.evaluate(self.glance().events, \.unreplicatedCount) != 0
+            && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
+    }
+
+    /// Stops the run's own cluster, or undoes the lasting faults on one that others use.
+    func releaseCluster() async {
+        guard !self.cluster.isOwn else { return await self.cluster.stop() }
+        await self.steps.restoreLostRegions()
+    }
+
+    /// Keeps the traffic going until the clients have recovered and failed back, within limits.
+    private func followClients() async {
+        guard self.events.firstRequest != nil else { return }
+        let wait = RecoveryWait(self.plan, since: self.loop.now)
+        var checkAt = wait.earliestEnd
+        var reason: String?
+        while !self.isInterrupted, self.program?.end == nil, !self.cluster.isGone {
+            await self.pause()
+            let now = self.loop.now
+            guard now >= checkAt else { continue }
+            if !self.live.failing(at: now).isEmpty, !wait.isOverdue(at: now) { continue }
+            var events = self.glance().events
+            events.observation.ending = .complete
+            let result = await self.verdict.evaluate(events) {
+                (until: $0.observation.until, reason: wait.reason($0, at: now))
+            }
+            guard let next = result?.reason else {
+                self.events.observation.until = result?.until
+                if wait.awaitsRecovery { self.events.observation.ending = .complete }
+                return
+            }
+            if next != reason { self.progress.say(next) }
+            (reason, checkAt) = (next, self.loop.now + max(.milliseconds(500), self.loop.now - now))
+        }
+    }
+
+    /// Ends the observation at the program's own exit, which may be before or after the recovery.
+    private func noteProgramExit() {
+        guard let program = self.program, program.end != nil, !program.wasAsked else { return }
+        self.events.observation.until = self.events.programEndedAt ?? self.loop.now
+        self.events.observation.ending = .programExited
+    }
+
+    private func stopTraffic() async {
+        self.live.look()
+        if let probe = self.probe {
+            await probe.stop()
+            (self.events.observation.probe, self.events.probeFailures) = (
+                probe.calls, probe.failures
+            )
+        }
+        if let program = self.program {
+            let isAwaited = self.plan.waitsForProgram && self.events.probeProblem == nil
+            if isAwaited, !self.isInterrupted, program.end == nil {
+                self.progress.say("waiting for the program to exit; Ctrl-C stops it")
+                self.isMeasured = true
+                while !self.isEnded, program.end == nil, !self.cluster.isGone {
+                    await self.pause()
+                }
+                self.isMeasured = false
+                self.events.isCutShort = program.end == nil
+            } else if program.end == nil, !self.isInterrupted {
+                self.progress.say(
+                    "experiment finished: stopping the program (use --wait to let it finish)"
+                )
+            }
+            self.noteProgramExit()
+            if program.end == nil { self.events.programStoppedAt = self.loop.now }
+            if self.events.isCutShort { await program.interrupt() }
+            if await !program.stop() { self.events.isCutShort = true }
+            // How it takes a Ctrl-C is no verdict on what it did.
+            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
+            self.events.programEnd = isNoVerdict ? .stopped : program.end
+        }
+        guard let load = self.load else { return }
+        self.events.attempts = await load.stop()
+        self.events.caches = load.caches
+    }
+}

@@ -1,0 +1,53 @@
+import ExperimentMetrics
+import Primitives
+
+/// Decides how long a run keeps its traffic going after the last step.
+struct RecoveryWait: Sendable {
+    private let start: Nanoseconds
+    private let subjects: [Subject]
+    private let limit: Nanoseconds
+    private let mayFailBack: Bool
+    let earliestEnd: Nanoseconds
+
+    /// Clients get at least this long, also after their failback.
+    private static let least: Nanoseconds = .seconds(2)
+    /// After a region is lost for good, a client may still stall each time it retries there.
+    private static let leastAfterLoss: Nanoseconds = .seconds(10)
+    private static let failbackMax: Nanoseconds = .seconds(10)
+
+    init(_ plan: ExperimentPlan, since start: Nanoseconds) {
+        let subjects = plan.expectations.map(\.subject).filter { $0.figure == .rto }
+        self.start = start
+        self.subjects = subjects + (plan.probe == nil ? [] : [Subject(.rto)])
+        self.limit = plan.recoveryLimit ?? 0
+        self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty
+        self.earliestEnd = start + (plan.lostRegions.isEmpty ? Self.least : Self.leastAfterLoss)
+    }
+
+    /// Whether the run waits long enough to conclude that a recovery never came.
+    var awaitsRecovery: Bool { self.subjects.contains { $0.region == nil } }
+
+    func isOverdue(at now: Nanoseconds) -> Bool {
+        now > self.start + PlanLimits.recoveryWait.lowerBound
+    }
+
+    /// Returns what the run is still waiting for; nil if it can end.
+    func reason(_ measures: Measures, at now: Nanoseconds) -> String? {
+        let down = self.subjects.flatMap(measures.downtimes).compactMap(\.unfinished)
+        // While the limit may still be met, a later recovery changes the verdict.
+        let isOpen =
+            down.contains { now - $0.from <= self.limit + Self.least }
+            && now < self.start + PlanLimits.recoveryWait.upperBound
+        if !down.isEmpty, isOpen || !self.isOverdue(at: now) {
+            return "waiting for the clients to recover"
+        }
+        guard self.mayFailBack, measures.healedAt != nil else { return nil }
+        let reason =
+            "waiting up to \(Self.failbackMax / .seconds(1)) s for the clients to fail back"
+        if let time = measures.failbackTime { return now < time + Self.least ? reason : nil }
+        let isServed = measures.attempts.contains {
+            $0.answer == .served && $0.end + Self.least > now
+        }
+        return isServed && now < self.start + Self.failbackMax ? reason : nil
+    }
+}
