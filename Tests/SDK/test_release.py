@@ -15,7 +15,7 @@ import pytest
 from conftest import BINARY, ROOT, port_offset, wait_until
 
 # Commands without a noun: the cluster is meant.
-DAILY = ["up", "down", "status", "top", "fault", "heal", "lag", "diff", "run", "demo"]
+DAILY = ["up", "down", "status", "local", "run", "exec", "explore", "demo", "fault", "heal", "lag"]
 INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual"]
 
 
@@ -145,7 +145,7 @@ def test_help_fits_a_screen_and_its_examples_are_understood(installed):
     assert len(set(commands)) == len(commands) > 60
     overview = installed.run("atoll", "--help")
     assert re.findall(r"^  (\w+)  ", overview, re.MULTILINE) == DAILY
-    assert {command.split()[0] for command in commands} <= set(overview.split())
+    assert {command.split()[0] for command in commands} <= set(re.findall(r"[a-z-]+", overview))
     for command in ["", *commands]:
         lines = installed.run("atoll", *command.split(), "--help").splitlines()
         assert len(lines) <= 24 and max(map(len, lines)) <= (100 if command else 80), command

@@ -81,6 +81,29 @@ private func refusal(_ line: String) -> UsageError? {
     }
 
     @Test(
+        "a task that is not a command gets the command that does it",
+        arguments: [
+            ("logs", "atoll requests"), ("logs", "nodes/*/node.log"),
+            ("dashboard", "http://127.0.0.1:8090"), ("failover a", "atoll run -- PROGRAM"),
+            ("failover", "atoll fault region-down REGION"), ("story", "\"demo\""),
+            ("partition a b --for 5s", "atoll fault partition a b --for 5s\n"),
+            ("partition", "atoll fault partition A B\n"),
+            ("partition splt t", "\"partition split\""),
+            ("pause a", "\"fault pause-replication\""),
+        ]
+    )
+    func tasks(line: String, hint: String) throws {
+        #expect(try #require(refusal(line)).hint.contains(hint))
+    }
+
+    @Test("every fault that is typed as a command gets its full name")
+    func faultsAsCommands() throws {
+        for spec in CommandCatalog.all where spec.path[0] == "fault" {
+            #expect(try #require(refusal(spec.verb + " a b")).hint.contains(spec.name))
+        }
+    }
+
+    @Test(
         "a former name parses like the current name and warns once",
         arguments: [
             ("apply five-regions --json", "cluster apply five-regions --json", "cluster apply"),

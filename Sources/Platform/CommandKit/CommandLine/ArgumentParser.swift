@@ -103,14 +103,24 @@ public struct ArgumentParser: Sendable {
         guard words.count > 1 else {
             throw UsageError(
                 "\"atoll \(words[0])\" needs one of: \(list)",
-                hint: more
+                hint: self.faultAdvice(for: words) + more
             )
         }
         if words[1] == "--help" || words[1] == "-h" { return nil }
+        let nearest = self.didYouMean(words[1], known, prefix: words[0] + " ")
         throw UsageError(
             "unknown command \"\(words[0]) \(words[1])\"; expected one of: \(list)",
-            hint: self.didYouMean(words[1], known, prefix: words[0] + " ") + more
+            hint: (nearest.isEmpty ? self.faultAdvice(for: words) : nearest) + more
         )
+    }
+
+    /// Suggests the fault that shares its name with a noun, as `partition` does; may be empty.
+    private func faultAdvice(for words: [String]) -> String {
+        guard let fault = self.commands.first(where: { $0.path == ["fault", words[0]] })
+        else { return "" }
+        let typed = words.map { Escape.shell($0) }.joined(separator: " ")
+        let line = words.count > 1 ? "fault " + typed : fault.synopsis
+        return "To \(fault.summary): atoll \(line)\n  "
     }
 
     /// Replaces a former command name at the start of `words` with the current name.

@@ -103,14 +103,44 @@ extension [CommandSpec] {
     /// What can be done to a noun.
     func verbs(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
 
-    /// What somebody may have meant by a word that is no command, as a sentence, or nothing.
+    /// Advice for a word that is not a command, ready to precede another sentence; may be empty.
     func suggestion(for word: String) -> String {
-        let ofOtherTools = ["start": "up", "stop": "down"]
+        if let advice = Self.advice(for: word) { return advice + "\n  " }
+        let synonyms = [
+            "start": "up", "stop": "down", "pause": "fault pause-replication",
+            "outage": "fault region-down", "story": "demo", "stories": "demo",
+        ]
         let whole = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
-        let near = ofOtherTools[word] ?? Suggestion.nearest(to: word, among: self.nouns + ["help"])
+        let near = synonyms[word] ?? Suggestion.nearest(to: word, among: self.nouns + ["help"])
         let names = whole.isEmpty ? near.map { [$0] } ?? [] : whole.map(\.name)
         let list = names.map { "\"\($0)\"" }.joined(separator: " or ")
         return list.isEmpty ? "" : "Did you mean \(list)? "
+    }
+
+    /// Explains how to do a task that has no command of its own.
+    private static func advice(for word: String) -> String? {
+        let lines: [String]
+        switch word {
+        case "log", "logs":
+            lines = [
+                "Recent client requests: atoll requests",
+                "Recent cluster events: atoll status",
+                "Process logs: *.log and nodes/*/node.log in \(ClusterDirectory.root)/CLUSTER",
+            ]
+        case "dashboard", "ui", "web":
+            lines = [
+                "\"atoll up\" prints the dashboard's address, by default http://127.0.0.1:8090",
+                "Monitor the cluster in the terminal: atoll top",
+            ]
+        case "failover":
+            lines = [
+                "Measure your program's failover: atoll run -- PROGRAM",
+                "Take a region down: atoll fault region-down REGION",
+                "Move the global endpoint's clients out of a region: atoll route off REGION",
+            ]
+        default: return nil
+        }
+        return lines.joined(separator: "\n  ")
     }
 
     /// The first words, each once, in order.

@@ -6,20 +6,6 @@ public struct HelpText {
     static let purpose = "DynamoDB global tables on one machine, with lag, conflicts and failover"
     static let exits = "0 success or PASS, 1 error or FAIL, 2 usage error or INCONCLUSIVE"
 
-    /// What does nine tenths of the work; these alone may be verbs without a noun.
-    private static let daily = [
-        ("up", "start a cluster: three regions, nine nodes"),
-        ("down", "stop the cluster and keep its data"),
-        ("status", "show regions, nodes, tables, leaders and active faults"),
-        ("top", "monitor the cluster live in the terminal"),
-        ("fault", "inject a fault: region outage, network partition, clock skew, …"),
-        ("heal", "remove a fault and verify recovery"),
-        ("lag", "show replication lag between regions"),
-        ("diff", "compare a table's replicas and list the keys that differ"),
-        ("run", "inject faults while your program runs; measure RPO and RTO"),
-        ("demo", "play a 30-second demo of multi-region behavior"),
-    ]
-
     private let commands: [CommandSpec]
     private var style: TextStyle
     private let width: Int
@@ -34,7 +20,7 @@ public struct HelpText {
     /// Help for one command, for a noun such as `fault`, or for everything.
     public func text(for path: [String], isWhole: Bool = false) throws(UsageError) -> String {
         guard let noun = path.first else {
-            return isWhole ? self.list(self.commands.shown) : self.overview
+            return isWhole ? self.index : self.overview
         }
         let verbs = path.count == 1 ? self.commands.verbs(of: noun) : []
         if let spec = self.commands.first(where: { $0.path == path }),
@@ -53,15 +39,34 @@ public struct HelpText {
         )
     }
 
+    /// The text of `atoll --help`, which names every command on one screen.
     private var overview: String {
-        let others = self.commands.nouns.filter { noun in !Self.daily.contains { $0.0 == noun } }
-        let nouns = others.filter { !self.commands.verbs(of: $0).isEmpty }
-        return "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
-            + self.table(Self.daily)
-            + "\nCommands with subcommands (atoll NOUN VERB):\n" + self.flowing(nouns)
-            + "Other reports and tools:\n"
-            + self.flowing(others.filter { !nouns.contains($0) })
+        let groups = HelpGroup.covering(self.commands)
+        let nameWidth = groups.flatMap(\.featured).map(\.name.count).max() ?? 0
+        var text = "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
+        for group in groups {
+            let others = group.others.joined(separator: ", ")
+            text += self.style.bold(group.heading)
+            text += group.featured.isEmpty ? ": \(others)\n" : " (also: \(others))\n"
+            for (name, summary) in group.featured {
+                let gap = String(repeating: " ", count: nameWidth - name.count)
+                text += "  \(name)\(gap)  \(summary)\n"
+            }
+        }
+        return text
             + "\n\"atoll COMMAND --help\" shows options; \"atoll help\" lists all commands.\n"
+    }
+
+    /// The text of `atoll help`, which lists every command and subcommand with its summary.
+    private var index: String {
+        let shown = self.commands.shown
+        var text = ""
+        for group in HelpGroup.covering(self.commands) {
+            let members = group.words.flatMap { word in shown.filter { $0.path[0] == word } }
+            guard !members.isEmpty else { continue }
+            text += self.style.bold(group.heading + ":") + "\n" + self.list(members) + "\n"
+        }
+        return text + "\"atoll help COMMAND\" shows a command's options and examples.\n"
     }
 
     private func list(_ commands: [CommandSpec]) -> String {

@@ -1,0 +1,69 @@
+/// The commands for one task, which help lists under one heading.
+struct HelpGroup {
+    var heading: String
+    /// The commands that `atoll --help` describes. Only these may be verbs without a noun.
+    var featured: [(name: String, summary: String)] = []
+    /// The first words of the remaining commands, which `atoll --help` only names.
+    var others: [String]
+
+    /// The first words of all commands in the group, in display order.
+    var words: [String] { self.featured.map(\.name) + self.others }
+
+    /// All groups. `atoll --help` prints one line per group and one per featured command.
+    static let all = [
+        HelpGroup(
+            heading: "Run a cluster",
+            featured: [
+                ("up", "start a cluster: three regions, nine nodes"),
+                ("down", "stop the cluster and keep its data"),
+                ("status", "show regions, nodes, tables, leaders and active faults"),
+                ("local", "replace DynamoDB Local: one node, with the same flags"),
+            ],
+            others: ["top", "cluster", "node", "topology", "agent"]
+        ),
+        HelpGroup(
+            heading: "Test and measure",
+            featured: [
+                ("run", "inject faults while your program runs; measure RPO and RTO"),
+                ("exec", "run a command against a temporary cluster"),
+                ("explore", "find bugs by rerunning your tests with one fault at a time"),
+                ("demo", "play a 30-second demo of multi-region behavior"),
+            ],
+            others: ["report", "replay", "cost", "sim", "history"]
+        ),
+        HelpGroup(
+            heading: "Inject faults",
+            featured: [
+                ("fault", "inject a fault: region outage, network partition, clock skew, …"),
+                ("heal", "remove a fault and verify recovery"),
+            ],
+            others: ["faults", "pending", "deliver", "route"]
+        ),
+        HelpGroup(
+            heading: "Watch replication",
+            featured: [("lag", "show replication lag between regions")],
+            others: ["diff", "conflicts", "transactions", "requests"]
+        ),
+        HelpGroup(
+            heading: "Work with data",
+            others: ["tables", "table", "sql", "snapshots", "snapshot", "backups", "backup"]
+        ),
+        HelpGroup(
+            heading: "Use streams and alarms",
+            others: ["streams", "stream", "triggers", "trigger", "alarms", "alarm"]
+        ),
+        HelpGroup(
+            heading: "Check capacity and caches",
+            others: ["capacity", "partitions", "partition", "dax"]
+        ),
+        HelpGroup(heading: "Control access", others: ["keys", "key", "policy", "audit"]),
+        HelpGroup(heading: "About Atoll", others: ["version", "operations", "completion"]),
+    ]
+
+    /// All groups, followed by one for any of `commands` that no group names.
+    static func covering(_ commands: [CommandSpec]) -> [HelpGroup] {
+        let grouped = Set(self.all.flatMap(\.words))
+        let rest = commands.nouns.filter { !grouped.contains($0) }
+        return self.all + (rest.isEmpty ? [] : [HelpGroup(heading: "Other", others: rest)])
+    }
+}
