@@ -33,7 +33,7 @@ def shared_page(cluster, browser):  # noqa: F811
 @pytest.fixture
 def page(cluster, shared_page):
     """The file's one tab, at the list of stories; loading it takes longer than most tests."""
-    shared_page.tab.get_by_role("link", name="Stories").click()
+    shared_page.tab.get_by_role("link", name="Demos").click()
     expect(shared_page.tab.locator(".story-list")).to_be_visible()
     yield shared_page
     cluster.heal()
@@ -72,7 +72,7 @@ def test_an_empty_cluster_shows_how_to_connect(cluster, page):
     exec(connect.locator("pre").inner_text(), snippet)
     assert snippet["dynamodb"].meta.endpoint_url == cluster.endpoint
     page.tab.go_back()
-    expect(page.tab.get_by_role("link", name="Stories")).to_have_attribute("aria-current", "page")
+    expect(page.tab.get_by_role("link", name="Demos")).to_have_attribute("aria-current", "page")
     expect(connect).to_be_hidden()
 
 
@@ -126,7 +126,7 @@ def test_request_disk_and_repeating_faults_are_shown(cluster, shop, page):
     page.button("Heal", active.locator("li", has_text="waiting to repeat")).click()
     expect(active.locator("li")).to_have_count(2)
     assert [fault["kind"] for fault in cluster.json("faults")["faults"]] == ["request", "disk"]
-    page.tab.get_by_role("link", name="Stories").click()
+    page.tab.get_by_role("link", name="Demos").click()
     expect(page.tab.locator("#stories")).to_contain_text("Heal the active faults first.")
     expect(page.button("Start: A lost update")).to_be_disabled()
 
@@ -218,7 +218,7 @@ def test_a_story_reports_what_really_happened(cluster, page):
         page.tab.get_by_role("region", name=EU, exact=True).locator(".readings dd")
     ).to_have_text("12")
     page.button("Read both").click()
-    page.shows(f"{EU} GetItem ring returned 12, but the story expects 10.", seconds=90)
+    page.shows(f"{EU} GetItem ring returned 12, but the demo expects 10.", seconds=90)
     page.check()
     finish(page)
 

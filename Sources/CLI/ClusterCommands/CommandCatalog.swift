@@ -37,7 +37,7 @@ public enum CommandCatalog {
 
     private static let lifecycle = """
         up: start a cluster and wait until every region is ready
-        [TOPOLOGY]: a file, or a name under topologies/ (default three-regions)
+        [TOPOLOGY]: a file, or a built-in name (default three-regions)
         --detach: run in the background and return when the cluster is ready
         (--detached): run as the background process of --detach
         --immediate: table changes need no waiter, and reads see their region's writes
@@ -94,7 +94,7 @@ public enum CommandCatalog {
         = the change is complete but not fully verified
         """
     private static let wish = """
-        [TOPOLOGY]: a file, or a name under topologies/ (default: the cluster's current file)
+        [TOPOLOGY]: a file, or a built-in name (default: the cluster's current file)
         --without-replicas: do not extend tables that span all regions to new regions
         \(clusterAndJSON)
         """
@@ -311,7 +311,7 @@ public enum CommandCatalog {
 
     private static let files = """
         topology check: validate a topology and report every error
-        TOPOLOGY: a file, or a name under topologies/
+        TOPOLOGY: a file, or a built-in name
         $ atoll topology check three-regions # prints ok or the errors
 
         topology show: print a topology with every default filled in

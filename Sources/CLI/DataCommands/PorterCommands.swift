@@ -89,7 +89,7 @@ public enum PorterCommands {
         --into TABLE: write the items to this existing table instead
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
         --write-mapping FILE: save the proposed mapping for editing and exit; - prints it
-        --mapping FILE: use this mapping; see docs/how-to/imports.md
+        --mapping FILE: use this mapping of keys, indexes and types; start from --write-mapping
         --from NAME: the table or member of a JSON file that has the items; . for the outer object
         --dry-run: report the rows that would be rejected; import nothing
         --format FORMAT: json, dynamodb-json, csv, sqlite, sqlite-dump, postgres, mysql or sql

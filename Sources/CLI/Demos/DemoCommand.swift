@@ -8,7 +8,7 @@ public enum DemoCommand {
     public static let all = CommandSpec.all(
         in: """
             demo: run a guided demo of multi-region behavior on a temporary cluster
-            [DEMO]: the name of a demonstration (default: list them)
+            [DEMO]: the name of a demo (default: list them)
             --auto: advance at reading speed, without waiting for a key
             (--pace PERCENT): length of pauses, as a percentage of the default
             $ atoll demo # list the demos

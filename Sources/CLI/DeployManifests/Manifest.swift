@@ -13,7 +13,7 @@ struct Manifest {
     static let markPrefix = "# Written by \"atoll topology export\";"
 
     /// The header line of generated files.
-    static let mark = "\(Self.markPrefix) see Atoll's docs/how-to/hosts.md."
+    static let mark = "\(Self.markPrefix) the next export replaces this file."
 
     /// Has the mark, and says how to use it.
     var main: File

@@ -13,7 +13,7 @@ public enum ManifestCommands {
             --compose: one service per node, and one for the endpoints
             --systemd: a unit, and a script that installs it on the topology's hosts over ssh
             --output FOLDER: output folder; without it, --kubernetes prints to standard output
-            --image IMAGE: container image, built by scripts/container/build (default atoll)
+            --image IMAGE: name of Atoll's container image (default atoll)
             $ atoll topology export --kubernetes # for kubectl apply -f -
             $ atoll topology export two-small --compose --output small # for docker compose up
             $ atoll topology export three-hosts --systemd --output units # then units/deploy

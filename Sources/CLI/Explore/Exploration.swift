@@ -96,7 +96,11 @@ import UserText
             if !self.options.isWholeCommand,
                 self.options.command.contains(where: { $0.hasSuffix("pytest") })
             {
-                self.report.skip(1, "command", "test by test, because pytest lacks Atoll's plugin")
+                self.report.skip(
+                    1,
+                    "command",
+                    "test by test, because pytest did not load Atoll's plugin"
+                )
             }
         case .tests(let all, let unsupported):
             self.report.isPytest = true

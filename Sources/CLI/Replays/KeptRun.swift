@@ -24,7 +24,7 @@ struct KeptRun {
         else {
             let whatElse = "To replay a simulation seed: atoll replay --seed 17"
             throw ClusterError(
-                word.map { "unknown run \($0)" } ?? "there are no runs here",
+                word.map { "unknown run \($0)" } ?? "no saved runs were found",
                 hint: runs.isEmpty
                     ? whatElse : "Available runs: \(runs.joined(separator: ", ")). \(whatElse)"
             )

@@ -51,7 +51,7 @@ public enum LocksmithCommands {
 
         key load: replace all keys, users and roles with those in a file
         ~ keys load
-        FILE: a key file; see docs/how-to/security.md
+        FILE: a file in the format of the keys.json in a cluster's folder
         \(cluster)
         $ atoll key load team.json # the same principals in every run
 

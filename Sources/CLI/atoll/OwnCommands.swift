@@ -15,7 +15,7 @@ enum OwnCommands {
             $ atoll version # print the version
 
             operations: list the DynamoDB and DAX operations and whether Atoll supports them
-            (--markdown): print the source of docs/reference/operations.md
+            (--markdown): print the manual's page of operations
             $ atoll operations # name, support and notes
 
             completion: print a shell completion script

@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
+# Written by "atoll topology export"; the next export replaces this file.
 #
 #   (umask 077; echo "ATOLL_HOSTS_KEY=$(openssl rand -hex 32)" > .env)
 #   docker compose up --wait

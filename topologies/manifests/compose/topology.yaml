@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
+# Written by "atoll topology export"; the next export replaces this file.
 name: three-regions
 regions:
   - us-east-1

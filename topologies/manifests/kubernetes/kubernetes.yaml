@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
+# Written by "atoll topology export"; the next export replaces this file.
 #
 #   openssl rand -hex 32 |
 #     kubectl create secret generic three-regions --from-file=key=/dev/stdin
@@ -15,7 +15,7 @@ metadata:
 immutable: true
 data:
   topology.yaml: |
-    # Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
+    # Written by "atoll topology export"; the next export replaces this file.
     name: three-regions
     regions:
       - us-east-1

@@ -148,7 +148,7 @@ extension FaultCommand {
         """
 
     private static let requests = """
-        fault request: make chosen requests go wrong in one way
+        fault request: fail, delay or otherwise disturb selected requests
         --effect EFFECT: lost-response, late-write, error, throttle, delay, stale-read, \
         stale-index, unprocessed, short-page, transaction-conflict, expired-iterator or \
         duplicate-delivery (required)
@@ -177,7 +177,7 @@ extension FaultCommand {
         --limit N: maximum number of changes, oldest first (default 100)
         \(clusterAndJSON)
         $ atoll pending # IDs, keys and values
-        $ atoll pending --table orders --to eu-west-1 # what one replica lacks
+        $ atoll pending --table orders --to eu-west-1 # changes that wait for one replica
 
         deliver: let pending changes through a pause, and wait until they are applied
         [ID…]: changes from "atoll pending", in the order to deliver them
@@ -224,7 +224,8 @@ extension FaultCommand {
 
         fault region-down: simulate the outage of a whole region
         REGION: a region
-        --shape SHAPE: dead (default), cut, refuse, silent, errors or slow: docs/reference/faults.md
+        --shape SHAPE: dead (default: nodes are killed), cut (network is isolated), or an \
+        endpoint failure: refuse, silent, errors or slow
         \(outage)
         \(duration)
         \(clusterAndJSON)

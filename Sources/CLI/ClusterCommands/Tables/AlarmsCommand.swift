@@ -36,7 +36,7 @@ struct AlarmsCommand {
         for alarm in alarms { table.row(self.row(alarm, now: list.now)) }
         var text =
             alarms.isEmpty
-            ? "No alarms. Create one with PutMetricAlarm, as on AWS: docs/how-to/cloudwatch.md\n"
+            ? "No alarms. Create one as on AWS: aws cloudwatch put-metric-alarm\n"
             : table.rendered(style)
         for (action, address) in list.routes.sorted(by: <) {
             text += "notifications for \(Escape.terminal(action, max: .max)) go to \(address)\n"

@@ -121,8 +121,8 @@ struct TriggerView {
         }
         if trigger.missed {
             lines.append(
-                "stream records were trimmed before they were read (see stream-retention and "
-                    + "stream-limit in docs/reference/topology.md)"
+                "stream records were trimmed before they were read (raise stream-retention or "
+                    + "stream-limit in the topology file)"
             )
         }
         if let count = trigger.abandoned, count > 0, trigger.function.contains(":kinesis:") {

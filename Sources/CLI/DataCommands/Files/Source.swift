@@ -108,7 +108,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
         } else if first.hasPrefix("$ION_1_0") {
             throw ClusterError(
                 "\(input.name) is Ion, which only ImportTable reads",
-                hint: "Export as dynamodb-json, or see docs/how-to/exports.md."
+                hint: "Export as dynamodb-json, or call ImportTable with InputFormat ION."
             )
         } else if ["csv", "tsv", "tab"].contains(fileExtension) {
             self = .csv

@@ -86,7 +86,7 @@ private struct MappingReader {
     func fault(_ message: String, _ line: Int, hint: String = "") -> ClusterError {
         ClusterError(
             "\(self.path):\(line): \(Escape.terminal(message, max: .max))",
-            hint: hint.isEmpty ? "docs/how-to/imports.md describes the mapping format." : hint
+            hint: hint.isEmpty ? "For a valid mapping to edit, use --write-mapping FILE." : hint
         )
     }
 

@@ -59,7 +59,7 @@ public struct Proposal {
                 names,
                 in: self.relations[0],
                 hint: "That is a key of \(existing.table). A mapping can add it or rename a "
-                    + "column: docs/how-to/imports.md"
+                    + "column; see \"atoll help table import\"."
             )
             mapping.rules = [self.rule(self.relations[0], keys: existing.keyAttributes)]
         } else if isShared, names.allSatisfy({ self.unused($0) == $0 }) {
@@ -69,8 +69,8 @@ public struct Proposal {
                 "\(self.relations.count) tables do not fit the key of \(existing.table), "
                     + Mapping.text(of: existing.key),
                 hint:
-                    "Import them into a new table, or use a mapping of your own: "
-                    + "docs/how-to/imports.md"
+                    "Import them into a new table, or use a mapping of your own; "
+                    + "see \"atoll help table import\"."
             )
         }
         return mapping

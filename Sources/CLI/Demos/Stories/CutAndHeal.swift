@@ -66,8 +66,8 @@ import CommandKit
     func picture(_ stage: Stage) async -> Picture {
         let (left, right) = (await stage.virginia.count(), await stage.ireland.count())
         return await stage.picture(
-            [Picture.Row("taken here", self.virginia), Picture.Row("orders known", left)],
-            [Picture.Row("taken here", self.ireland), Picture.Row("orders known", right)],
+            [Picture.Row("orders taken", self.virginia), Picture.Row("orders known", left)],
+            [Picture.Row("orders taken", self.ireland), Picture.Row("orders known", right)],
             withQueues: true
         )
     }

@@ -11,7 +11,7 @@ import Primitives
             + "partition accepts 10 writes per second, not 1,000.",
         scenery: Scenery(number: "votes", partitions: 8, settings: ["capacity: x0.01"]),
         next: [
-            ("up --detach", "three regions; capacity: docs/how-to/capacity.md"),
+            ("up --detach", "three regions; for limits, use the topology throttled"),
             ("capacity", "consumed capacity and throttled requests"),
         ]
     )

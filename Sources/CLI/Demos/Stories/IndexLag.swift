@@ -11,7 +11,7 @@ import CommandKit
         next: [
             ("up --detach", "three regions"),
             ("fault pause-index orders", "your table; now write to it"),
-            ("pending", "list what its indexes lack"),
+            ("pending", "list pending index updates"),
             ("deliver --next", "apply one change"),
         ]
     )

@@ -76,10 +76,10 @@ import CommandKit
         let right = await stage.ireland.count()
         return await stage.picture(
             [
-                Picture.Row("taken here", self.virginia),
+                Picture.Row("orders taken", self.virginia),
                 Picture.Row("orders known", left, left == nil ? .bad("no reply") : nil),
             ],
-            [Picture.Row("taken here", self.ireland), Picture.Row("orders known", right)]
+            [Picture.Row("orders taken", self.ireland), Picture.Row("orders known", right)]
         )
     }
 }

@@ -35,7 +35,7 @@ struct ReplayFile: Codable, Sendable {
         }
         guard !file.command.isEmpty, file.finding.trial?.injections.isEmpty == false,
             file.finding.trial?.test == file.finding.test
-        else { throw UsageError("\(path) lacks its command or its faults", hint: hint) }
+        else { throw UsageError("\(path) has no command or no faults", hint: hint) }
         return file
     }
 

@@ -42,11 +42,16 @@ struct CheckView {
 
     private func row(_ result: CheckResult) -> [TableCell] {
         [
-            .plain(result.check.rawValue), Self.label(result.verdict).cell,
+            .plain(Self.name(result.check)), Self.label(result.verdict).cell,
             .number("\(result.judged)"), .dim(result.check.subject),
             .number(result.violations == 0 ? "" : "\(result.violations)"),
             .plain(Self.figures(result)),
         ]
+    }
+
+    /// The printed name of a check. JSON uses the raw value.
+    private static func name(_ check: Check) -> String {
+        check == .oneStamp ? "same-timestamp" : check.rawValue
     }
 
     private static func label(_ verdict: Verdict) -> VerdictLabel {
@@ -60,6 +65,7 @@ struct CheckView {
         "true conflicts": "concurrent conflicts", "of unknown origin": "versions of unknown origin",
         "acknowledged without a stamp": "acknowledged without a timestamp",
         "where nothing is promised": "anomalies that DynamoDB allows",
+        "undecided": "inconclusive",
     ]
 
     /// Figures that are not zero; a distribution as one.
@@ -101,27 +107,29 @@ struct CheckView {
         switch result.verdict {
         case .valid: break
         case .invalid(let counterexample):
-            text += "\n" + style.red(result.check.rawValue) + ": \(result.check.question)\n"
+            text += "\n" + style.red(Self.name(result.check)) + ": \(result.check.question)\n"
             text += "  \(counterexample.summary)\n"
             for line in counterexample.lines { text += "    \(line)\n" }
         case .unknown(let why):
             // Those that lack the same are told at once.
             let alike = self.report.results.filter { $0.verdict == result.verdict }
             if alike.first?.check == result.check {
-                let names = alike.map(\.check.rawValue).joined(separator: ", ")
+                let names = alike.map { Self.name($0.check) }.joined(separator: ", ")
                 let word = VerdictLabel.inconclusive.rawValue
                 text += "\n" + style.yellow(names) + ": \(word), \(why)\n"
             }
         }
         guard !result.listed.isEmpty else { return text }
-        text += "\n\(result.check.rawValue):\n"
+        text += "\n\(Self.name(result.check)):\n"
         for line in result.listed { text += "  \(line)\n" }
         if result.isCut { text += "  …\n" }
         return text
     }
 
     private func conclusion(_ style: TextStyle) -> String {
-        "\n\(Self.label(self.report.verdict).text(style)): \(self.report.conclusion)\n"
+        let conclusion = self.report.conclusion
+            .replacing(Check.oneStamp.rawValue, with: Self.name(.oneStamp))
+        return "\n\(Self.label(self.report.verdict).text(style)): \(conclusion)\n"
             + self.report.conflictSummary + "\n"
     }
 

@@ -70,7 +70,9 @@ struct HistoryFiles<Sink: EventSink> {
 
     private static func invalid(_ path: String, _ error: HistoryError) -> ClusterError {
         let position = TextPosition(line: error.line)
-        let hint = "docs/reference/history-format.md describes the format."
+        let hint =
+            "A history has a header line and then one JSON event per line, as "
+            + "\"atoll up --record FOLDER\" writes it."
         return ClusterError(InputError(path, at: position, error.message, hint: hint))
     }
 }

@@ -10,7 +10,7 @@ public enum SimCommand {
     public static let all = CommandSpec.all(
         in: """
             sim: run deterministic simulations of whole clusters under faults
-            [TOPOLOGY]: a file, or a name under topologies/ (default: random)
+            [TOPOLOGY]: a file, or a built-in name (default: random)
             --seed N: run this seed (default 1)
             --seeds A..B: run these seeds; stop at the first failure
             --jobs N: run N processes in parallel

@@ -169,18 +169,18 @@ extension ClusterDirectory {
         guard let state = states.first else {
             try self.checkStarted(Files.names(in: self.root))
             let others = Neighbours.running.map {
-                "\($0.name) runs elsewhere: \($0.command("status")); "
+                "Cluster \($0.name) is running in another folder: \($0.command("status"))\n  "
             }
             throw ClusterError(
                 "no cluster is running in \(self.root)",
                 hint: others.isEmpty
-                    ? "Start one: atoll up" : others.joined() + "or start one here: atoll up"
+                    ? "Start one: atoll up" : others.joined() + "Or start one here: atoll up"
             )
         }
         guard states.count == 1 else {
             let names = states.map(\.name).joined(separator: ", ")
             throw ClusterError(
-                "several clusters are running here: \(names)",
+                "several clusters are running: \(names)",
                 hint: "Choose one: --cluster \(state.name)"
             )
         }

@@ -26,7 +26,7 @@ public enum ClusterSearch {
     static func hint(for name: String) -> String {
         let lines = self.clusters(named: name).map { $0.command("status --cluster \(name)") }
         guard !lines.isEmpty else { return "" }
-        return (["\n  Or choose one of that name that runs elsewhere:"] + lines.sorted())
+        return (["\n  Or use a cluster of that name in another folder:"] + lines.sorted())
             .joined(separator: "\n    ")
     }
 

@@ -58,7 +58,7 @@ const views = makeViews(part("navigation"), [
   ...kept ? [] : [
     { id: "tables", title: "Tables", make: makeTables },
     { id: "requests", title: "Requests", make: makeRequests },
-    { id: "stories", title: "Stories", hasMap: true, root: part("stories"), make: makeStories },
+    { id: "stories", title: "Demos", hasMap: true, root: part("stories"), make: makeStories },
   ],
 ], actions);
 const components = [

@@ -14,8 +14,8 @@ export function makeStories(root, actions) {
     return { story, note, command, button, box };
   });
   const general = make("p", { class: "undecided" });
-  const list = make("div", {}, make("h2", {}, "Stories"),
-    make("p", {}, "Each story runs on this cluster, with tables of its own that it deletes afterwards."), general,
+  const list = make("div", {}, make("h2", {}, "Demos"),
+    make("p", {}, "Each demo runs on this cluster, with tables of its own that it deletes afterwards."), general,
     make("ul", { class: "story-list" }, rows.map(({ box }) => box)));
   root.append(list);
   /** `capacity` is the cluster's setting, which the timeline lacks. It is read again whenever the view is opened. */
@@ -41,7 +41,7 @@ export function makeStories(root, actions) {
     if (player) return player.draw(isLive);
     if (isLive && !capacity) capacityPoll.run();
     // A reason that applies to all stories is shown once.
-    const common = isLive ? obstacle({ regions: 1 }, film) : "Stories need the live cluster.";
+    const common = isLive ? obstacle({ regions: 1 }, film) : "Demos need the live cluster.";
     put(general, common ?? "");
     for (const { story, note, command, button } of rows) {
       const missing = missingPrerequisite(story, film, capacity ?? "not known yet");
@@ -112,7 +112,7 @@ function makePlayer(run, actions, onEnd) {
     work = task().catch((error) => {
       hasFailed = true;
       status.className = "broken";
-      put(status, `The story cannot continue. ${error.message}`);
+      put(status, `The demo cannot continue. ${error.message}`);
     }).finally(() => {
       work = null;
       show();

@@ -187,7 +187,7 @@ export class StoryRun {
   /** Runs a step, passes a line to `log` for each request, and returns its result. Throws if the cluster behaves otherwise. */
   async perform({ run, result }, log) {
     for (const template of run) {
-      if (this.isCanceled) throw new Error("The story was ended.");
+      if (this.isCanceled) throw new Error("The demo was ended.");
       const action = this.fill(template);
       const region = this.values[action.in];
       if (action.fault) {
@@ -196,7 +196,7 @@ export class StoryRun {
         log(`fault ${title.replace(this.table, "this table")}`);
       } else if (action.heal) {
         await this.#heal();
-        log("healed the story's faults");
+        log("healed the demo's faults");
       } else if (action.read) await this.#check(action, region, log);
       else if ("deliver" in action) await this.#deliver(action.deliver, log);
       else if (action.burst) await this.#burst(action, region, log);
@@ -237,7 +237,7 @@ export class StoryRun {
     const response = await send(this.actions, region, operation, request, { asClient: true, viaDax: cached });
     const { status, error, latencyUs } = response;
     log(`${region} ${operation} ${description}${this.#target({ cached, second })} → ${[status, error].filter(Boolean).join(" ")} in ${lagText(latencyUs)}`);
-    if (fails && status === 200) throw new Error(`${operation} succeeded, but the story expects an error.`);
+    if (fails && status === 200) throw new Error(`${operation} succeeded, but the demo expects an error.`);
     if (!fails && status !== 200) throw new Error(`${operation} in ${region} failed: ${errorText(response)}`);
     if (timeAs) this.values[timeAs] = lagText(latencyUs);
   }
@@ -262,7 +262,7 @@ export class StoryRun {
       log(`${region} ${burst} × UpdateItem, ${plural(shards, "key")} → ${burst - failed.length} × 200, ${throttled} × ThrottlingException`);
       if (throttled < failed.length) throw new Error(`UpdateItem in ${region} failed: ${errorText(failed.find(({ error }) => error !== "ThrottlingException"))}`);
       if (throttled <= above || throttled >= Number(below)) {
-        throw new Error(`${throttled} writes were throttled, but the story expects ${throttled <= above ? `more than ${above}` : `fewer than ${below}`}.`);
+        throw new Error(`${throttled} writes were throttled, but the demo expects ${throttled <= above ? `more than ${above}` : `fewer than ${below}`}.`);
       }
     });
   }
@@ -302,7 +302,7 @@ export class StoryRun {
         : `${region} ${read.total ? `Scan, ${read.total}` : `GetItem ${read.item}`}${this.#target(read)}`;
     if (fails) {
       const outcome = await this.measure(read, region).catch((error) => error);
-      if (!(outcome instanceof Error)) throw new Error(`${name} returned ${outcome}, but the story expects an error.`);
+      if (!(outcome instanceof Error)) throw new Error(`${name} returned ${outcome}, but the demo expects an error.`);
       // Only a server error or a timeout shows that the region is unavailable.
       if (!outcome.cause || (outcome.cause.status ?? 500) < 500) throw outcome;
       return log(`${name} → ${errorText({ ...outcome.cause, body: null })}`);
@@ -310,7 +310,7 @@ export class StoryRun {
     const attempt = async () => {
       const value = await this.measure(read, region);
       if (is === undefined ? value !== isNot : String(value) === String(is)) return value;
-      throw new Error(`${name} returned ${value}, but the story expects ${is ?? `a value other than ${isNot}`}.`);
+      throw new Error(`${name} returned ${value}, but the demo expects ${is ?? `a value other than ${isNot}`}.`);
     };
     const value = await (waits ? this.#retry(attempt) : attempt());
     if (!read.pending || as) log(`${name} → ${value}`);
