@@ -74,7 +74,8 @@ public struct AutoScaling: Sendable {
             throw ServiceFailure(
                 "UnknownOperationException",
                 "Atoll's Application Auto Scaling has no operation \(operation.prefix(100)); "
-                    + "docs/how-to/capacity.md lists those that it has"
+                    + "it supports scalable targets, scaling policies, scheduled actions, "
+                    + "scaling activities and tags"
             )
         }
         self.changes += 1

@@ -33,8 +33,8 @@ extension DaxService {
         guard self.sight.freeSlot != nil else {
             throw ServiceFailure(
                 "InsufficientClusterCapacityFault",
-                "No run of ports is free from \(self.sight.firstPort) on; see 'ports' in "
-                    + "docs/reference/topology.md."
+                "No range of ports is free from \(self.sight.firstPort) on; set another first "
+                    + "port with 'ports: {dax: PORT}' in the topology file."
             )
         }
         self.clusters.append(cluster)

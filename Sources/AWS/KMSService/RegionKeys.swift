@@ -99,8 +99,7 @@ public struct RegionKeys: Equatable, Sendable {
         default:
             throw .unsupported(
                 "Atoll's KMS has no \(operation.prefix(100)): its keys have no material or "
-                    + "grants, and only model how tables behave when a key is unavailable. "
-                    + "See docs/how-to/long-timeouts.md."
+                    + "grants, and only model how tables behave when a key is unavailable."
             )
         }
         return [:]

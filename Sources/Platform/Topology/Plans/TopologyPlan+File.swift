@@ -119,8 +119,7 @@ extension TopologyPlan {
             return self.refuse(
                 "\(region) is one of the three regions of MRSC \(Self.list(strong.sorted()))",
                 wayOut: "Keep \(region) in the file until a single UpdateTable call in a remaining "
-                    + "region has removed the other two regions: "
-                    + "docs/how-to/strong-consistency.md"
+                    + "region has removed the other two regions."
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }

@@ -16,7 +16,8 @@ enum ChangeRequest {
             guard let text = value else {
                 throw ClusterError(
                     "the request body requires \"\(name)\"",
-                    hint: "See docs/how-to/resize-and-upgrade.md."
+                    hint: "\"add\" takes region, \"remove\" and \"replace\" take node, "
+                        + "and \"file\" takes text and path."
                 )
             }
             return text
