@@ -21,9 +21,8 @@ from test_pages_commands import BLOCK
 # Blocks are known by their page and their first words.
 UNTRIED = {
     "builds, tests or measures Atoll itself": {
-        "compatibility": ["PYTHONPATH=Tests/SDK"],
         "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench",
-                        "scripts/atoll operations"]},
+                        "scripts/atoll operations", "PYTHONPATH=Tests/SDK"]},
     "takes minutes of all processors": {
         "campaigns": ["scripts/campaign --seeds", "scripts/campaign cut.yaml",
                       "scripts/campaign --explore"],
@@ -67,7 +66,8 @@ def blocks_of(path):
         kinds = {
             "transcript": text.startswith("$ "),
             # pytest and Go find the files of that page by themselves.
-            "file of a transcript": file and (file[1] in commands or path.stem == "testing"),
+            "file of a transcript": file and (
+                file[1] in commands or f"tables: [{file[1]}]" in page or path.stem == "testing"),
             "client": path.stem == "clients" and text in CLIENTS,
             "untried": listed(UNTRIED, path.stem, text),
             "elsewhere": listed(ELSEWHERE, path.stem, text),

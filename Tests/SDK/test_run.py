@@ -285,7 +285,8 @@ def test_increments_beneath_a_losing_version_are_lost(place, browser):  # noqa: 
         page.check_layout()
         # The key is text on one line, until the reader opens it.
         cell = page.tab.get_by_role("table", name="Writes").get_by_role("rowheader").first
-        assert cell.bounding_box()["height"] < 50 and page.tab.locator("img").count() == 0
+        assert cell.locator("details").bounding_box()["height"] < 50
+        assert page.tab.locator("img").count() == 0
         cell.locator("summary").press("Enter")
         assert cell.inner_text().endswith(r"</script><img src=x>\n\u{202e}" + "k" * 1900)
 

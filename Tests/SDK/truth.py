@@ -435,10 +435,24 @@ class Run:
         return found
 
 
+def rto_differences(figure, window):
+    """These clients keep sending after a failure, so their RTO is about their error window."""
+    if window is None or figure["value"] is None:
+        is_near = window is None and figure["value"] is None
+    else:
+        excess = figure["value"] - window.value / SECOND
+        # The window includes the last timeout, and the upper end of a range includes pauses.
+        is_near = excess > -1.3 and (excess < 0.3 or figure["why"] is not None)
+    return [] if is_near else [f"rto: {figure['text']}, but the error window is {window}"]
+
+
 def differences(report, run):
     """Where a report's figures are not those of the run, in words."""
     found, truths = [], run.figures()
     for figure in report["figures"]:
+        if figure["name"] == "rto":
+            found += rto_differences(figure, run.error_window())
+            continue
         truth = truths.pop((figure["name"], figure["scope"]), "nothing")
         shown = None if figure["value"] is None else Figure(figure["value"], not figure["why"])
         if isinstance(truth, Figure) and figure["unit"] == "seconds":

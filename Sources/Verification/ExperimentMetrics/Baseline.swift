@@ -14,20 +14,22 @@ struct Baseline {
     let successes: ArraySlice<Attempt>
 
     static let lengthMin: HistoryTime = 800_000_000
-    private static let lengthMax: HistoryTime = 10_000_000_000
+    private static let lengthMax: HistoryTime = 20_000_000_000
     private static let countMin = 5
     /// A baseline with this many successes in its second half can do without the first.
-    private static let halfCountMin = 20
+    private static let halfCountMin = 10
 
     /// Returns nil if the traffic was too short, sparse or irregular to have a normal rate.
     ///
     /// `successes` are in the order of their ends, and all ended before `fault`.
     init?(_ successes: ArraySlice<Attempt>, fault: HistoryTime) {
         guard let first = successes.first?.end, fault - first >= Self.lengthMin else { return nil }
-        // A program often starts with a burst that fills its tables.
-        let half = min((fault - first) / 2, Self.lengthMax)
-        let recent = successes.drop { $0.end < fault - half }
-        let length = recent.count >= Self.halfCountMin ? half : fault - first
+        let whole = min(fault - first, Self.lengthMax)
+        let recent = successes.count { $0.end >= fault - whole / 2 }
+        let early = successes.count { $0.end >= fault - whole } - recent
+        // A program may start slowly, or with a burst that fills its tables.
+        let hasChanged = max(early, recent) > 2 * min(early, recent)
+        let length = hasChanged && recent >= Self.halfCountMin ? whole / 2 : whole
         let kept = successes.drop { $0.end < fault - length }
         guard kept.count >= Self.countMin else { return nil }
         let times = kept.map(\.end)

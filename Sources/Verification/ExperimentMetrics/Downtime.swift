@@ -23,6 +23,8 @@ public struct Downtime: Sendable {
     private static let threshold = 0.55
     /// Shorter periods count as zero.
     static let periodMin: HistoryTime = 100_000_000
+    /// Bounds that are no further apart than this, or than a tenth, are one value.
+    static let precision: HistoryTime = 300_000_000
     static let second: HistoryTime = 1_000_000_000
 
     /// Returns the threshold, as a share of all traffic, when only `part` of it can fail.

@@ -36,9 +36,6 @@ extension Measures {
         return windows.filter { $0.until > self.trouble.from }
     }
 
-    /// Bounds that are no further apart than this, or than a tenth, are one value.
-    private static let precision: HistoryTime = 300_000_000
-
     /// The longest period of downtime.
     func recoveryTime(_ subject: Subject) -> Reading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
@@ -59,7 +56,7 @@ extension Measures {
             let why = "\(open.source.noun) were not seen to recover before the run ended"
             return .atLeast(low, open.doubt.map { "\(why); \($0)" } ?? why)
         }
-        guard worst.high - low > max(Self.precision, worst.high / 10), let doubt = worst.doubt
+        guard worst.high - low > max(Downtime.precision, worst.high / 10), let doubt = worst.doubt
         else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.high) }
         return .between(low, worst.high, doubt)
     }

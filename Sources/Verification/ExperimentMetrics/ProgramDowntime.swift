@@ -60,9 +60,15 @@ struct ProgramDowntime {
         let regions = self.failedRegions
         let affected = baseline.successes.count { regions.contains($0.region) }
         let part = Double(affected) / Double(baseline.successes.count)
-        self.addDips(below: baseline, part: part < Self.partMin ? 1 : part)
+        let resolution = self.addDips(below: baseline, part: part < Self.partMin ? 1 : part)
         self.addGaps()
-        guard (Self.customerPartMin..<Self.partMin).contains(part) else { return self.downtime }
+        guard (Self.customerPartMin..<Self.partMin).contains(part) else {
+            // Noise can hide a short outage of a part of the traffic, but not its errors.
+            if resolution > max(self.downtime.high, Downtime.precision) {
+                self.downtime.high = max(self.downtime.high, min(errorWindow(), resolution))
+            }
+            return self.downtime
+        }
         let window = errorWindow()
         if window > self.downtime.high {
             self.downtime.high = window
@@ -75,12 +81,13 @@ struct ProgramDowntime {
 
     // MARK: Steady traffic
 
-    private mutating func addDips(below baseline: Baseline, part: Double) {
+    /// Returns the length of the shortest outage that stands out from the noise.
+    private mutating func addDips(below baseline: Baseline, part: Double) -> HistoryTime {
         let threshold = Downtime.threshold(ofPart: part)
         let demand = threshold * baseline.rate
-        // A random walk with this drift falls by more than the first term once in 3,000 tries.
+        // A random walk with this drift falls by more than the first term with probability e⁻¹⁶.
         let noise = max(
-            4 * baseline.dispersion / (1 - threshold),
+            8 * baseline.dispersion / (1 - threshold),
             2 * demand * Double(baseline.longestPause),
             1.5
         )
@@ -115,6 +122,7 @@ struct ProgramDowntime {
         {
             self.downtime.unfinished = gap
         }
+        return HistoryTime(noise / (demand - (1 - part) * baseline.rate))
     }
 
     /// Decides whether the last dip was over, although its recovery is not confirmed.

@@ -140,7 +140,7 @@ import Testing
 
     @Test(
         "half of a random traffic counts when it is missing",
-        arguments: 1...20 as ClosedRange<UInt64>
+        arguments: 1...200 as ClosedRange<UInt64>
     )
     func activeActive(seed: UInt64) throws {
         var program = Program()
@@ -149,10 +149,10 @@ import Testing
         program.timeOut()
         program.sendRandomly(13_000..<20_000, in: 0, seed: seed + 100)
         #expect(program.verdict(limit: 8_000) == "broken", "\(program.rto)")
-        #expect(program.verdict(limit: 12_000) == "held", "\(program.rto)")
+        #expect(program.verdict(limit: 13_000) == "held", "\(program.rto)")
     }
 
-    @Test("random pauses are no outage", arguments: 1...20 as ClosedRange<UInt64>)
+    @Test("random pauses are no outage", arguments: 1...200 as ClosedRange<UInt64>)
     func randomPauses(seed: UInt64) {
         var program = Program()
         program.sendRandomly(0..<20_000, in: 0, seed: seed)

@@ -105,6 +105,9 @@ import Testing
             let fails = isWrite && Self.fault.contains(time)
             record.ask(isWrite ? "w\(time)" : nil, at: time, error: fails ? "Unavailable" : nil)
         }
-        #expect(try record.measures().reading(of: Subject(.rto)) == .known(Record.ms(8_100)))
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.errorWindow)) == .known(Record.ms(8_100)))
+        let limit = Expectation("rto < 8s", Subject(.rto), .below, Record.ms(8_000))
+        #expect(limit.result(of: measures.reading(of: limit.subject)) == .broken)
     }
 }

@@ -20,10 +20,11 @@ import Testing
         var record = self.traffic(failing: 1_000..<2_000, 5_000..<8_000)
         record.fault("region-down us-east-1 errors", from: 1_000, until: 8_000)
         let measures = try record.measures()
-        #expect(measures.reading(of: self.rto) == .known(Record.ms(3_000)))
+        #expect(measures.reading(of: self.rto) == .known(Record.ms(3_100)))
+        #expect(measures.reading(of: Subject(.errorWindow)) == .known(Record.ms(3_000)))
         #expect(measures.reading(of: Subject(.unavailable)) == .known(Record.ms(4_000)))
         let limit = Expectation("rto < 2s", self.rto, .below, Record.ms(2_000))
-        #expect(measures.breach(of: limit) == Record.ms(7_000))
+        #expect(measures.breach(of: limit) == Record.ms(6_902))
     }
 
     @Test("rto needs a fault, and ignores interruptions before it")
@@ -31,7 +32,7 @@ import Testing
         var record = self.traffic(failing: 0..<3_000, 6_000..<7_000)
         #expect(try record.measures().reading(of: self.rto) == .unknown("no fault was injected"))
         record.fault("region-down us-east-1 errors", from: 6_000, until: 7_000)
-        #expect(try record.measures().reading(of: self.rto) == .known(Record.ms(1_000)))
+        #expect(try record.measures().reading(of: self.rto) == .known(Record.ms(1_002)))
     }
 
     @Test("rto cannot pass until clients recover, which a failover achieves")
@@ -42,7 +43,7 @@ import Testing
         #expect(limit.result(of: try record.measures().reading(of: self.rto)).word == "undecided")
         record.ask(in: 1, at: 10_000)
         let measures = try record.measures()
-        #expect(measures.reading(of: self.rto) == .known(Record.ms(2_000)))
+        #expect(measures.reading(of: self.rto) == .known(Record.ms(2_002)))
         let failed = measures.reading(of: Subject(.rto, region: "us-east-1"))
         #expect(limit.result(of: failed).word == "undecided")
         #expect(measures.reading(of: Subject(.rto, region: "eu-west-1")) == .known(0))

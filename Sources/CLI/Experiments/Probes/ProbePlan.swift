@@ -57,6 +57,8 @@ struct ProbePlan: Sendable {
         if case .command = self.target { self.rate ?? 5 } else { self.rate ?? 20 }
     }
 
+    var port: UInt16? { if case .url(let url) = self.target { url.port } else { nil } }
+
     private var effectiveMethod: String { self.method ?? (self.body == nil ? "GET" : "POST") }
 
     /// Such as `POST http://localhost:8080/orders`.

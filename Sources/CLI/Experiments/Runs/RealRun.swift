@@ -80,6 +80,7 @@ struct RealRun {
                     in: directory,
                     isImmediate: self.plan.isImmediate,
                     replication: self.plan.chosenReplication,
+                    avoiding: self.plan.probe?.port,
                     on: loop
                 )
             }

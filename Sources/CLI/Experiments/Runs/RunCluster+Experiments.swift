@@ -19,6 +19,7 @@ extension RunCluster {
         isRecorded: Bool = true,
         isImmediate: Bool = false,
         replication: ReplicationDelay? = nil,
+        avoiding port: UInt16? = nil,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
         var launch = ClusterLaunch(
@@ -29,10 +30,20 @@ extension RunCluster {
             record: directory.record,
             isRecorded: isRecorded,
             isImmediate: isImmediate,
-            firstPortOffset: Int(getpid()) % 20 * 500
+            firstPortOffset: self.firstPortOffset(avoiding: port)
         )
         if let replication { launch.options = ["--replication", replication.text] }
         return try await self.start(topology, launch, on: loop)
+    }
+
+    /// The user's program starts after the cluster, and often listens on 8000, 9000 or 10000.
+    ///
+    /// A cluster takes ports from a block of 500 that starts at 8000 plus its offset. The search for
+    /// a free block goes upward, so it starts above `port` if it could reach that.
+    private static func firstPortOffset(avoiding port: UInt16?) -> Int {
+        let first = 5 + Int(getpid()) % 20
+        let block = port.map { (Int($0) - 8_000) / 500 } ?? 0
+        return ((first..<first + 10).contains(block) ? block + 1 : first) * 500
     }
 
     /// Waits until health checks have decided on each region by the tables that there are now.
