@@ -63,7 +63,7 @@ def test_a_verdict_of_its_own_traffic(atoll, atoll_table):
     atoll.converged()
     report = atoll.verdict("lost = 1", "unavailable = 0")
     assert len(report["steps"]) == 1 and report["writes"]["overwritten"] == 1
-    with pytest.raises(AssertionError, match="lost was 1 [(]expected 0[)]"):
+    with pytest.raises(AssertionError, match="1 write was lost [(]expected 0[)]"):
         atoll.verdict()
     assert "equal" in atoll.run(f"diff {atoll_table} --wait 30s")
 

@@ -27,6 +27,8 @@ public struct Attempt: Equatable, Sendable {
     public var answer: Answer
     /// Identifies what a read of at most one item asked for; nil for any other request.
     var target: UInt64?
+    /// Whether it changes nothing; unlike its kind, this tells the two transactions apart.
+    var isRead: Bool
 
     public init(
         start: HistoryTime,
@@ -40,6 +42,7 @@ public struct Attempt: Equatable, Sendable {
         self.region = region
         self.kind = kind
         self.answer = answer
+        self.isRead = kind.isRead
     }
 
     /// How long a client waits before it counts a request as lost.

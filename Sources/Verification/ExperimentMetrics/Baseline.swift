@@ -16,20 +16,21 @@ struct Baseline {
     static let lengthMin: HistoryTime = 800_000_000
     private static let lengthMax: HistoryTime = 20_000_000_000
     private static let countMin = 5
-    /// A baseline with this many successes in its second half can do without the first.
-    private static let halfCountMin = 10
 
     /// Returns nil if the traffic was too short, sparse or irregular to have a normal rate.
     ///
     /// `successes` are in the order of their ends, and all ended before `fault`.
     init?(_ successes: ArraySlice<Attempt>, fault: HistoryTime) {
         guard let first = successes.first?.end, fault - first >= Self.lengthMin else { return nil }
-        let whole = min(fault - first, Self.lengthMax)
-        let recent = successes.count { $0.end >= fault - whole / 2 }
-        let early = successes.count { $0.end >= fault - whole } - recent
+        var length = min(fault - first, Self.lengthMax)
         // A program may start slowly, or with a burst that fills its tables.
-        let hasChanged = max(early, recent) > 2 * min(early, recent)
-        let length = hasChanged && recent >= Self.halfCountMin ? whole / 2 : whole
+        while true {
+            let recent = successes.count { $0.end >= fault - length / 2 }
+            let early = successes.count { $0.end >= fault - length } - recent
+            guard max(early, recent) > 2 * min(early, recent) + 3 else { break }
+            guard length >= Self.lengthMin else { return nil }
+            length /= 2
+        }
         let kept = successes.drop { $0.end < fault - length }
         guard kept.count >= Self.countMin else { return nil }
         let times = kept.map(\.end)

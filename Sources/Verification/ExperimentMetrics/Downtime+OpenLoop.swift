@@ -24,8 +24,8 @@ extension Downtime {
             level += (call.isSuccess ? 1 : 0) - threshold
         }
         curve.add(level, at: last)
-        for dip in curve.finishedDips.compactMap(faults.caused) { self.add(dip) }
-        guard let dip = curve.openDip.flatMap(faults.caused) else { return }
+        for dip in curve.finishedDips.compactMap(faults.clipped) { self.add(dip) }
+        guard let dip = curve.openDip.flatMap(faults.clipped) else { return }
         self.add(dip)
         // If errors come at a low rate, one of the last requests can be one by chance.
         guard dip.length >= Self.periodMin, last - dip.until < Self.second else { return }
@@ -33,5 +33,36 @@ extension Downtime {
         // Only successes since the trough may be the start of a recovery.
         let hasResumed = calls.reversed().prefix { $0.start >= dip.until }.allSatisfy(\.isSuccess)
         self.isCertainlyDown = dip.length >= Self.second && !(hasResumed && part == 1)
+    }
+}
+
+extension Downtime {
+    /// With this part, a curve dips while more than a fifth of the calls fail.
+    private static let sensitivePart = 0.45
+
+    /// Measures a probe's calls, which are in the order of their starts.
+    init(probe: [ProbeCall], faults: FaultPeriods) {
+        let calls = probe.map { (start: $0.span.from, isSuccess: $0.outcome == .succeeded) }
+        self.init(.probe, scheduled: calls, faults: faults)
+        // A stalled service may answer its backlog within the timeout, so no call need fail.
+        let successes = probe.filter { $0.outcome == .succeeded }.map(\.span.until).sorted()
+        let length = Span(calls.first?.start ?? 0, calls.last?.start ?? 0).length
+        let interval = length / HistoryTime(max(1, calls.count - 1))
+        for (earlier, later) in zip(successes, successes.dropFirst()) {
+            guard var stall = faults.clipped(Span(earlier + interval, later)),
+                stall.length > Self.second
+            else { continue }
+            for dip in self.periods where dip.from < stall.until && stall.from < dip.until {
+                stall = Span(min(dip.from, stall.from), max(dip.until, stall.until))
+            }
+            self.periods.removeAll { stall.from <= $0.from && $0.until <= stall.until }
+            self.add(stall)
+        }
+        let partial = Downtime(.probe, scheduled: calls, part: Self.sensitivePart, faults: faults)
+        self.suspect(
+            partial.high,
+            because: "between a fifth and a half of the probe's calls kept failing; probe each "
+                + "region's customers in a run of their own, or limit availability instead"
+        )
     }
 }

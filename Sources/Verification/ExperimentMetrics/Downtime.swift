@@ -37,6 +37,12 @@ public struct Downtime: Sendable {
         self.low = max(self.low, period.length - min(slack, period.length))
         self.high = max(self.high, period.length)
     }
+
+    /// Raises the upper bound to a period that may have been an outage.
+    mutating func suspect(_ length: HistoryTime, because doubt: String) {
+        guard length > self.high + max(Self.precision, self.high / 10) else { return }
+        (self.high, self.doubt) = (length, doubt)
+    }
 }
 
 /// The faults of a run, as far as they decide which periods count as downtime.
@@ -46,7 +52,7 @@ struct FaultPeriods {
     let start: HistoryTime
     let lastStart: HistoryTime
 
-    /// A period that starts later than this after a heal is not that fault's doing.
+    /// Silence that starts later than this after a heal is a pause.
     private static let aftermath: HistoryTime = 15_000_000_000
 
     init(_ outages: [Outage]) {
@@ -55,12 +61,16 @@ struct FaultPeriods {
         self.lastStart = outages.map(\.from).max() ?? 0
     }
 
-    /// Returns the part of a period after the first fault, or nil if no fault can have caused it.
-    func caused(_ period: Span) -> Span? {
-        let isCaused = self.outages.contains {
+    /// Returns the part of a period after the first fault, or nil if there is none.
+    func clipped(_ period: Span) -> Span? {
+        period.until > self.start ? Span(max(period.from, self.start), period.until) : nil
+    }
+
+    /// Returns whether a period of silence is close enough to a fault to be its doing.
+    func isNear(_ period: Span) -> Bool {
+        self.outages.contains {
             period.until > $0.from && period.from <= $0.until.map { $0 + Self.aftermath } ?? .max
         }
-        return isCaused ? Span(max(period.from, self.start), period.until) : nil
     }
 
     /// Returns the part of a period from its first to its last moment with an active fault.

@@ -8,7 +8,7 @@ extension Measures {
     /// Returns a sentence on why the RTO ignores a kind of request; nil if it does not.
     func exclusion(of source: Downtime.Source) -> String? {
         let all = self.attempts.prefix { $0.start <= self.observedUntil }
-        let own = all.filter { $0.kind.isRead == (source == .reads) }
+        let own = all.filter { $0.isRead == (source == .reads) }
         guard !self.isOpenLoop, !own.isEmpty, own.count < all.count else { return nil }
         let before = Span(self.span.from, self.trouble.from)
         let startupEnd = before.length < Baseline.lengthMin ? 0 : before.from + before.length / 2

@@ -68,8 +68,7 @@ extension Measures {
             return self.requestDowntimes(subject)
         }
         guard probe.contains(where: { self.isInTrouble($0.span, andAfter: 0) }) else { return [] }
-        let calls = probe.map { (start: $0.span.from, isSuccess: $0.outcome == .succeeded) }
-        return [Downtime(.probe, scheduled: calls, faults: FaultPeriods(self.outages))]
+        return [Downtime(probe: probe, faults: FaultPeriods(self.outages))]
     }
 
     private func requestDowntimes(_ subject: Subject) -> [Downtime] {
@@ -80,7 +79,7 @@ extension Measures {
         let isMet = attempts.contains { self.isInTrouble($0, andAfter: 0) }
         guard isMet || subject.region == nil else { return [] }
         return [Downtime.Source.reads, .writes].compactMap { source in
-            let own = attempts.filter { $0.kind.isRead == (source == .reads) }
+            let own = attempts.filter { $0.isRead == (source == .reads) }
             guard !own.isEmpty, self.exclusion(of: source) == nil else { return nil }
             guard !self.isOpenLoop else { return Self.downtime(source, scheduled: own, faults) }
             let program = ProgramDowntime(
@@ -94,7 +93,7 @@ extension Measures {
                 let windows = Set(own.map(\.region)).flatMap { region in
                     self.service.windows(self.service.down(own.filter { $0.region == region }))
                 }
-                return windows.compactMap(faults.caused).map(\.length).max() ?? 0
+                return windows.compactMap(faults.clipped).map(\.length).max() ?? 0
             }
         }
     }
@@ -104,14 +103,19 @@ extension Measures {
         scheduled attempts: [Attempt],
         _ faults: FaultPeriods
     ) -> Downtime {
-        let failed = Set(attempts.filter { !$0.isGood && $0.end > faults.start }.map(\.region))
+        let failed = attempts.filter { !$0.isGood && $0.end > faults.start }
+        let counts = Dictionary(failed.map { ($0.region, 1) }, uniquingKeysWith: +)
         let before = attempts.prefix { $0.start < faults.start }
         let sample = before.count >= 20 ? before : attempts[...]
-        let part = Double(sample.count { failed.contains($0.region) }) / Double(sample.count)
+        // A few failures in a healthy region must not lower the threshold.
+        let most = counts.values.max() ?? 0
+        let parts = counts.filter { 4 * $0.value >= most }.keys.map { region in
+            Double(sample.count { $0.region == region }) / Double(sample.count)
+        }
         return Downtime(
             source,
             scheduled: attempts.map { ($0.start, $0.isGood) },
-            part: part > 0 ? part : 1,
+            part: parts.filter { $0 > 0 }.min() ?? 1,
             faults: faults
         )
     }

@@ -175,6 +175,8 @@ public struct Measures: Sendable {
         guard let silence = self.silence else { return self.measured(subject) }
         // Harm that was done stays done, though some fault has met nobody.
         guard subject.figure.onlyGrows, self.programMistake == nil,
+            // Silence alone is no harm if the program never met the fault.
+            subject.figure != .rto || !self.attempts.allSatisfy(\.isGood),
             let value = self.measured(subject).lowerBound, value > 0
         else {
             return .unknown(silence)

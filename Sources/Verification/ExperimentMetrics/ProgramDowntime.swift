@@ -9,9 +9,8 @@ import History
 struct ProgramDowntime {
     /// The requests that had succeeded by ``end``, in the order of their ends.
     private let successes: [Attempt]
-    /// The time from start to end of each request that failed or was slow, by start.
-    private let failures: [Span]
-    private let failedRegions: Set<RegionRank>
+    /// The requests that failed or were slow, in the order of their starts, and cut at ``end``.
+    private let failures: [Attempt]
     private let firstStart: HistoryTime
     private let faults: FaultPeriods
     private let end: HistoryTime
@@ -36,15 +35,16 @@ struct ProgramDowntime {
         let failed = attempts.filter { !$0.isGood && $0.end > faults.start }
         self.successes = attempts.filter { $0.answer == .served && $0.end <= end }
             .sorted { $0.end < $1.end }
-        self.failures = failed.map { Span($0.start, min($0.end, end)) }
-        self.failedRegions = Set(failed.map(\.region))
+        self.failures = failed.map {
+            Attempt(start: $0.start, end: min($0.end, end), region: $0.region, kind: $0.kind)
+        }
         self.firstStart = attempts.first?.start ?? end
         (self.faults, self.end, self.ending) = (faults, end, ending)
         self.downtime = Downtime(source: source)
         self.downtime.doubt =
             "the program's \(source.rawValue) are too sparse or irregular to tell a pause from an "
-            + "outage; send at least 5 per second, steadily from 2 s before the fault, or add "
-            + "--probe URL"
+            + "outage; send at least 5 per second, steadily, in an experiment whose fault comes "
+            + "after 2 s or more, or add --probe URL"
     }
 
     /// `errorWindow` returns the longest period in which a region failed most of these requests.
@@ -54,55 +54,60 @@ struct ProgramDowntime {
             self.addGaps()
             self.addOpenGap()
             // Short gaps do not rule out that only a part of the program was served.
-            self.downtime.high = max(self.downtime.high, errorWindow())
+            self.downtime.high = max(self.downtime.high, errorWindow(), self.trickle)
             return self.downtime
         }
-        let regions = self.failedRegions
-        let affected = baseline.successes.count { regions.contains($0.region) }
-        let part = Double(affected) / Double(baseline.successes.count)
-        let resolution = self.addDips(below: baseline, part: part < Self.partMin ? 1 : part)
+        let parts = Set(self.failures.map(\.region)).map { region in
+            Double(baseline.successes.count { $0.region == region })
+                / Double(baseline.successes.count)
+        }
+        // The smallest part has the highest threshold, so the others cannot hide its outage.
+        self.addDips(below: baseline, part: parts.filter { $0 >= Self.partMin }.min() ?? 1)
         self.addGaps()
-        guard (Self.customerPartMin..<Self.partMin).contains(part) else {
-            // Noise can hide a short outage of a part of the traffic, but not its errors.
-            if resolution > max(self.downtime.high, Downtime.precision) {
-                self.downtime.high = max(self.downtime.high, min(errorWindow(), resolution))
-            }
-            return self.downtime
-        }
-        let window = errorWindow()
-        if window > self.downtime.high {
-            self.downtime.high = window
-            self.downtime.doubt =
-                "\(self.downtime.source.rawValue) kept failing in a region that had only "
-                + "\(Int(part * 100))% of them; use rto in REGION, or add --probe URL"
-        }
+        let smallest = parts.filter { $0 >= Self.customerPartMin }.min() ?? 1
+        self.downtime.suspect(
+            self.longestSuspectedDip(below: baseline, part: smallest),
+            because: "a part of the program's \(self.downtime.source.rawValue) failed, and the "
+                + "rest are too irregular to tell when it recovered; add --probe URL, or use rto "
+                + "in REGION"
+        )
         return self.downtime
     }
 
     // MARK: Steady traffic
 
-    /// Returns the length of the shortest outage that stands out from the noise.
-    private mutating func addDips(below baseline: Baseline, part: Double) -> HistoryTime {
-        let threshold = Downtime.threshold(ofPart: part)
-        let demand = threshold * baseline.rate
-        // A random walk with this drift falls by more than the first term with probability e⁻¹⁶.
-        let noise = max(
-            8 * baseline.dispersion / (1 - threshold),
-            2 * demand * Double(baseline.longestPause),
-            1.5
+    /// The depth of a dip that random arrivals reach with probability e⁻¹⁶.
+    private static func noise(of baseline: Baseline, part: Double) -> Double {
+        8 * baseline.dispersion / (1 - Downtime.threshold(ofPart: part))
+    }
+
+    /// Follows the successes from the first fault on; a dip must be deeper than `noise`.
+    ///
+    /// A client that waits for slower responses sends fewer requests, but it is served. The extra
+    /// wait therefore does not count, unless a request fails meanwhile: in the same region, or with
+    /// `isStrict` in any region.
+    private func curve(of baseline: Baseline, part: Double, noise: Double, isStrict: Bool)
+        -> SurplusCurve
+    {
+        let demand = Downtime.threshold(ofPart: part) * baseline.rate
+        let noise = max(noise, 2 * demand * Double(baseline.longestPause), 1.5)
+        let recovery = max(
+            noise,
+            Self.noise(of: baseline, part: part),
+            (baseline.rate - demand) * Double(Downtime.second)
         )
-        let recovery = max(noise, (baseline.rate - demand) * Double(Downtime.second))
-        var last = baseline.successes.last?.end ?? self.faults.start
+        let first = self.successes.end { $0.end < self.faults.start }
+        var last = self.successes[..<first].last?.end ?? min(self.faults.start, self.end)
         var curve = SurplusCurve(start: last, noise: noise, recovery: recovery)
-        var (level, nextFailure, failedUntil): (Double, Int, HistoryTime) = (0, 0, 0)
-        for success in self.successes[baseline.successes.endIndex...] {
-            while nextFailure < self.failures.count, self.failures[nextFailure].from < success.end {
-                failedUntil = max(failedUntil, self.failures[nextFailure].until)
-                nextFailure += 1
+        var (level, pending) = (0.0, self.failures[...])
+        var failedUntil: [RegionRank: HistoryTime] = [:]
+        for success in self.successes[first...] {
+            while let failure = pending.first, failure.start < success.end {
+                let key = isStrict ? 0 : failure.region
+                failedUntil[key] = max(failedUntil[key] ?? 0, pending.removeFirst().end)
             }
-            // A client that waits for slower responses sends fewer requests, but it is served.
+            let isAlone = failedUntil[isStrict ? 0 : success.region] ?? 0 <= success.start
             let duration = success.end - success.start
-            let isAlone = failedUntil <= success.start
             let excused = isAlone ? duration - min(duration, baseline.latency) : 0
             let pause = success.end - last
             level -= demand * Double(pause - min(pause, excused))
@@ -112,17 +117,47 @@ struct ProgramDowntime {
             last = success.end
         }
         curve.add(level - demand * Double(self.end - last), at: self.end)
-        for dip in curve.finishedDips.compactMap(self.faults.caused) {
+        return curve
+    }
+
+    private mutating func addDips(below baseline: Baseline, part: Double) {
+        let noise = Self.noise(of: baseline, part: part)
+        let curve = self.curve(of: baseline, part: part, noise: noise, isStrict: part < 1)
+        for dip in curve.finishedDips.compactMap(self.caused) {
             self.downtime.add(dip, slack: baseline.longestPause)
         }
-        if let dip = curve.openDip.flatMap(self.faults.caused) {
+        if let dip = curve.openDip.flatMap(self.caused) {
             self.addOpenDip(dip, slack: baseline.longestPause)
         } else if let gap = self.lastGap, self.failedTime(in: gap) != nil,
             gap.length >= Downtime.periodMin || self.ending != .complete
         {
             self.downtime.unfinished = gap
         }
-        return HistoryTime(noise / (demand - (1 - part) * baseline.rate))
+    }
+
+    /// Returns the longest dip around a failure, even if noise could explain its depth.
+    private func longestSuspectedDip(below baseline: Baseline, part: Double) -> HistoryTime {
+        let curve = self.curve(of: baseline, part: part, noise: 0, isStrict: true)
+        let dips = curve.finishedDips + [curve.openDip].compactMap { $0 }
+        return dips.compactMap(self.faults.clipped).filter { dip in
+            // Noise can delay the start of a dip until shortly after the failure.
+            let from = dip.from - min(dip.from, Downtime.second)
+            return self.failedTime(in: Span(from, dip.until)) != nil
+        }.map(\.length).max() ?? 0
+    }
+
+    /// Without a baseline, the longest dip below the steady rate at the end of the run, if any.
+    private var trickle: HistoryTime {
+        let since = max(self.faults.start, self.end - min(self.end, 2 * Downtime.second))
+        let last = Baseline(self.successes.drop { $0.end < since }, fault: self.end)
+        return last.map { self.longestSuspectedDip(below: $0, part: 1) } ?? 0
+    }
+
+    /// Returns the part of a period after the first fault, or nil if it is an unrelated pause.
+    private func caused(_ period: Span) -> Span? {
+        self.faults.clipped(period).flatMap {
+            self.faults.isNear($0) || self.failedTime(in: $0) != nil ? $0 : nil
+        }
     }
 
     /// Decides whether the last dip was over, although its recovery is not confirmed.
@@ -137,7 +172,7 @@ struct ProgramDowntime {
         let previous = self.successes.last { $0.end < dip.until }?.end ?? dip.from
         let hasResumed =
             self.successes.last?.end ?? 0 >= dip.until
-            && !self.failures.contains { $0.from >= dip.until }
+            && !self.failures.contains { $0.start >= dip.until }
             && 2 * (dip.until - max(previous, dip.from)) >= dip.length
         // Only a run that goes on can confirm the first successes after a silence.
         guard !hasResumed || self.ending == .complete else { return }
@@ -149,16 +184,16 @@ struct ProgramDowntime {
 
     /// The time from the last success until the end.
     private var lastGap: Span? {
-        self.faults.caused(Span(self.successes.last?.end ?? self.firstStart, self.end))
+        self.caused(Span(self.successes.last?.end ?? self.firstStart, self.end))
     }
 
     /// Returns the time from the first failure in a gap to the end of the last one.
     private func failedTime(in gap: Span) -> Span? {
         // A request that was in flight when the first fault started belongs to the first gap.
         let since = gap.from <= self.faults.start ? 0 : gap.from
-        let inside = self.failures[self.failures.end { $0.from < since }...]
-            .prefix { $0.from < gap.until }
-        guard let from = inside.first?.from, let until = inside.map(\.until).max() else {
+        let inside = self.failures[self.failures.end { $0.start < since }...]
+            .prefix { $0.start < gap.until }
+        guard let from = inside.first?.start, let until = inside.map(\.end).max() else {
             return nil
         }
         return Span(max(from, gap.from), min(until, gap.until))
@@ -168,7 +203,7 @@ struct ProgramDowntime {
         let (times, dips) = (self.successes.map(\.end), self.downtime.periods)
         for (from, until) in zip([self.firstStart] + times, times + [self.end])
         where Span(from, until).length >= Downtime.periodMin {
-            guard let gap = self.faults.caused(Span(from, until)) else { continue }
+            guard let gap = self.caused(Span(from, until)) else { continue }
             guard let failed = self.failedTime(in: gap) else {
                 // Without a failure or an active fault, silence is a pause.
                 self.downtime.high = max(self.downtime.high, self.faults.overlap(gap)?.length ?? 0)

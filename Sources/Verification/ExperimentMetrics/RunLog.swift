@@ -121,6 +121,7 @@ public struct RunLog: Sendable {
         {
             self.open[invocation.id] = known
             self.attempts[known].target = nil
+            if invocation.operation != .get { self.attempts[known].isRead = false }
             return
         }
         let isPart = invocation.transaction != nil
@@ -131,6 +132,7 @@ public struct RunLog: Sendable {
             region: invocation.region,
             kind: isPart ? .transaction : RequestKind(invocation.operation)
         )
+        attempt.isRead = invocation.operation == .get
         if attempt.kind == .getItem { attempt.target = UInt64(invocation.key.number) }
         self.attempts.append(attempt)
     }

@@ -10,7 +10,8 @@ struct SurplusCurve {
 
     /// A fall of at most this much is noise.
     private let noise: Double
-    /// A dip is over once the surplus has risen this much, or has regained its peak.
+    /// A dip is over once the surplus is this far above its trough after a second, or has
+    /// regained its peak.
     private let recovery: Double
     private var peak: Point
     /// The lowest point of the current dip; nil outside a dip.
@@ -39,7 +40,9 @@ struct SurplusCurve {
         }
         if level < trough.level {
             self.trough = (time, level)
-        } else if level - trough.level >= self.recovery || level >= self.peak.level {
+        } else if level >= self.peak.level
+            || level - trough.level >= self.recovery && time >= trough.time + Downtime.second
+        {
             self.finishedDips.append(Span(self.peak.time, trough.time))
             (self.peak, self.trough) = ((time, level), nil)
         }

@@ -45,6 +45,7 @@ import Topology
             ("probe: {url: 'http://localhost', body: {a: 1}}", "single quotes"),
             ("probe: {url: 'http://localhost', headers: {A: \"x\\r\\nB: y\"}}", "on one line"),
             ("probe: {url: 'http://localhost', headers: {Content-Length: 1}}", "itself"),
+            ("steps: [{at: 1s, fault: region-down us-east-1 --shape errors}]", "keeps replicating"),
             ("replication: fast", "expected aws"),
             ("replication: 2m", "at most 60s"),
             ("steps: [{at: 1s, fault: kill us-east-1-a}]", "would never end"),

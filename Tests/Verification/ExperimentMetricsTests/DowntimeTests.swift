@@ -193,6 +193,91 @@ import Testing
         #expect(program.measures().recoveryNotes.first?.contains("only at its start") == true)
     }
 
+    @Test("short bursts do not end an outage")
+    func bursts() {
+        var program = self.interrupted()
+        for start in [7_000, 11_000] as [UInt64] {
+            program.send(.putItem, start..<start + 30, every: 1, in: 1)
+        }
+        program.send(.putItem, 15_000..<20_000, in: 1)
+        #expect(program.rto == .known(Record.ms(12_002)))
+    }
+
+    @Test("a long burst at the start is not the normal rate either", arguments: [20, 200])
+    func longSeeding(interval: Int) {
+        var program = Program()
+        program.send(.putItem, 0..<(interval == 20 ? 2_000 : 200), every: 2)
+        program.send(.putItem, 0..<3_000, every: interval)
+        program.timeOut()
+        program.send(.putItem, 4_000..<20_000, every: interval, in: 1)
+        #expect(program.rto == .known(Record.ms(1_002)))
+    }
+
+    @Test("a failure in a healthy region does not hide an outage", arguments: [false, true])
+    func blip(isOpenLoop: Bool) {
+        var program = Program()
+        program.send(.putItem, 0..<20_000, every: 15, in: 1)
+        program.send(.putItem, 5_000..<5_001, in: 1, .failed)
+        program.send(.putItem, 0..<3_000, every: 30)
+        program.send(.putItem, 3_000..<13_000, every: 30, .failed)
+        program.send(.putItem, 13_000..<20_000, every: 30)
+        let rto = program.measures(isOpenLoop: isOpenLoop).reading(of: Subject(.rto))
+        #expect(rto.caveat == nil && (9_900...10_100).contains((rto.value ?? 0) / 1_000_000))
+    }
+
+    @Test("the silence of a small region does not pass")
+    func smallSilentRegion() {
+        var program = Program()
+        program.send(.putItem, 0..<20_000, every: 10, in: 1)
+        program.send(.putItem, 0..<3_000, every: 40)
+        program.timeOut()
+        program.send(.putItem, 13_000..<20_000, every: 40)
+        #expect([5_000, 11_000].map(program.verdict) == ["undecided", "held"])
+    }
+
+    @Test("a trickle does not pass, although the fault left no time for a baseline")
+    func trickleWithoutBaseline() {
+        var program = Program()
+        program.send(.putItem, 2_920..<3_000)
+        program.timeOut()
+        program.send(.putItem, 4_000..<13_000, every: 250, in: 1)
+        program.send(.putItem, 13_000..<20_000)
+        #expect([5_000, 11_000].map(program.verdict) == ["undecided", "held"])
+    }
+
+    @Test("a stall with failures counts, however long after the heal it starts")
+    func lateStall() {
+        var program = self.interrupted()
+        program.observation.until = Record.ms(60_000)
+        program.send(.putItem, 4_000..<40_000, in: 1)
+        program.timeOut(at: 40_000)
+        program.send(.putItem, 51_980..<60_000)
+        #expect(program.rto == .known(Record.ms(12_000)))
+    }
+
+    @Test("a probe notices a stall that ends within its timeout")
+    func probeStall() {
+        var program = Program()
+        program.send(.putItem, 0..<20_000)
+        program.observation.probe = (0..<400 as Range<UInt64>).map { number in
+            let start = Record.ms(number * 50)
+            let end = (60..<240).contains(number) ? Record.ms(12_000) : start
+            return ProbeCall(Span(start, end), .succeeded)
+        }
+        #expect(program.rto == .known(Record.ms(9_000)))
+    }
+
+    @Test("a probe of which a third keeps failing does not pass")
+    func probeThird() {
+        var program = Program()
+        program.send(.putItem, 0..<20_000)
+        program.observation.probe = (0..<400 as Range<UInt64>).map { number in
+            let (start, fails) = (Record.ms(number * 50), number / 200 == 1 && number % 3 == 0)
+            return ProbeCall(Span(start, start), fails ? .failed : .succeeded)
+        }
+        #expect(program.verdict(limit: 5_000) == "undecided")
+    }
+
     @Test("invalid requests are no successes")
     func invalid() {
         var program = Program()
@@ -229,7 +314,7 @@ import Testing
             return ProbeCall(Span(start, start + Record.ms(7)), fails ? .failed : .succeeded)
         }
         let measures = program.measures()
-        #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_000)))
+        #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_007)))
         #expect(measures.reading(of: Subject(.latency)) == .known(Record.ms(7)))
         #expect(measures.reading(of: Subject(.latency, kind: .putItem)) == .known(Record.ms(2)))
         let availability: UInt64 = (241 - (isHalf ? 90 : 180)) * 1_000_000 / 241

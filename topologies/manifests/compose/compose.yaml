@@ -8,7 +8,7 @@ name: "three-regions"
 x-every: &every
   image: "atoll"
   # Changing the topology recreates the containers.
-  labels: {atoll.topology: "58f175e1ee17fc01"}
+  labels: {atoll.topology: "530403940622068"}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

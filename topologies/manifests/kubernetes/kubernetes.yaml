@@ -8,7 +8,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: "three-regions-1c8bca21b1443d62"
+  name: "three-regions-b8138dd228801efb"
   labels:
     app.kubernetes.io/name: atoll
     app.kubernetes.io/instance: "three-regions"
@@ -120,7 +120,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
+        - {name: topology, configMap: {name: "three-regions-b8138dd228801efb"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -218,7 +218,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
+        - {name: topology, configMap: {name: "three-regions-b8138dd228801efb"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -316,7 +316,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
+        - {name: topology, configMap: {name: "three-regions-b8138dd228801efb"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -412,7 +412,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
+        - {name: topology, configMap: {name: "three-regions-b8138dd228801efb"}}
         - {name: tmp, emptyDir: {}}
 ---
 apiVersion: v1

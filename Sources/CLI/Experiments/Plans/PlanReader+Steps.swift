@@ -339,7 +339,17 @@ enum FaultLine {
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
-        guard !schedule.isEndless || fault.kind == .regionDown && !schedule.repeats else {
+        var isLoss = false
+        if case .regionDown(let outage) = fault.spec, schedule.isEndless, !schedule.repeats {
+            guard !["errors", "slow"].contains(outage.shape ?? "") else {
+                throw LineError(
+                    message: "a region of this shape keeps replicating, so it is not lost; add "
+                        + "--for, or use --shape dead, silent, cut or refuse"
+                )
+            }
+            isLoss = true
+        }
+        guard !schedule.isEndless || isLoss else {
             let limit =
                 schedule.repeats ? "count: \(text) --count 5" : "duration: \(text) --for 30s"
             throw LineError(message: "the fault would never end; add a \(limit)")

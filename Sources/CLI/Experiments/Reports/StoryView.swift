@@ -9,7 +9,7 @@ struct StoryView {
 
     private static let lossesMax = 3
 
-    /// The summary, the phases and the probe. A series shows its worst run.
+    /// The summary, the phases and the probe; of the worst run in a series.
     var text: String {
         guard let summary = self.json["summary"]?.string else { return self.summariesOfKinds }
         let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }

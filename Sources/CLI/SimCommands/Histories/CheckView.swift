@@ -49,7 +49,9 @@ struct CheckView {
         ]
     }
 
-    /// The printed name of a check. JSON uses the raw value.
+    /// The printed name of a check.
+    ///
+    /// JSON uses the raw value.
     private static func name(_ check: Check) -> String {
         check == .oneStamp ? "same-timestamp" : check.rawValue
     }

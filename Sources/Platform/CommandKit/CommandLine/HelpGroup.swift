@@ -1,7 +1,9 @@
 /// The commands for one task, which help lists under one heading.
 struct HelpGroup {
     var heading: String
-    /// The commands that `atoll --help` describes. Only these may be verbs without a noun.
+    /// The commands that `atoll --help` describes.
+    ///
+    /// Only these may be verbs without a noun.
     var featured: [(name: String, summary: String)] = []
     /// The first words of the remaining commands, which `atoll --help` only names.
     var others: [String]
@@ -9,7 +11,9 @@ struct HelpGroup {
     /// The first words of all commands in the group, in display order.
     var words: [String] { self.featured.map(\.name) + self.others }
 
-    /// All groups. `atoll --help` prints one line per group and one per featured command.
+    /// All groups.
+    ///
+    /// `atoll --help` prints one line per group and one per featured command.
     static let all = [
         HelpGroup(
             heading: "Run a cluster",
