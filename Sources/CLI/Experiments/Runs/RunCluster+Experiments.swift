@@ -38,8 +38,8 @@ extension RunCluster {
 
     /// The user's program starts after the cluster, and often listens on 8000, 9000 or 10000.
     ///
-    /// A cluster takes ports from a block of 500 that starts at 8000 plus its offset. The search for
-    /// a free block goes upward, so it starts above `port` if it could reach that.
+    /// A cluster takes a block of 500 ports that starts at 8000 plus its offset. The search for a
+    /// free block goes upward, so it starts above `port` if it could reach that.
     private static func firstPortOffset(avoiding port: UInt16?) -> Int {
         let first = 5 + Int(getpid()) % 20
         let block = port.map { (Int($0) - 8_000) / 500 } ?? 0
