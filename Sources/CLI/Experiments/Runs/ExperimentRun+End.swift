@@ -84,19 +84,38 @@ extension ExperimentRun {
             await self.pause()
             let now = self.loop.now
             guard now >= checkAt else { continue }
-            if !self.live.failing(at: now).isEmpty, !wait.isOverdue(at: now) { continue }
-            var events = self.glance().events
-            events.observation.ending = .complete
-            let result = await self.verdict.evaluate(events) {
-                (until: $0.observation.until, reason: wait.reason($0, at: now))
-            }
-            guard let next = result?.reason else {
-                self.events.observation.until = result?.until
+            let isFailing = !self.live.failing(at: now).isEmpty
+            if isFailing, !wait.isOverdue(at: now) { continue }
+            // Generated load never falls silent, so it has recovered unless its requests fail.
+            if self.plan.hasLoad, !isFailing, self.steps.lostRegions.isEmpty { return }
+            let result = await self.check(wait, at: now)
+            guard let next = result.reason else {
+                self.events.observation.until = result.until
                 if wait.awaitsRecovery { self.events.observation.ending = .complete }
                 return
             }
             if next != reason { self.progress.say(next) }
             (reason, checkAt) = (next, self.loop.now + max(.milliseconds(500), self.loop.now - now))
+        }
+    }
+
+    /// Measures the record, and returns how far it reached and what the run must still wait for.
+    private func check(_ wait: RecoveryWait, at now: Nanoseconds) async
+        -> (until: Nanoseconds?, reason: String?)
+    {
+        var events = self.glance().events
+        events.observation.ending = .complete
+        var result: (until: Nanoseconds?, reason: String?)?
+        MainLoop.start { [events] in
+            let found = await self.verdict.evaluate(events) {
+                (until: $0.observation.until, reason: wait.reason($0, at: now))
+            }
+            result = found ?? (nil, nil)
+        }
+        // Reading a backlog of the record in one piece would stall the load and the probe.
+        while true {
+            if let result { return result }
+            await self.pause()
         }
     }
 
