@@ -144,8 +144,9 @@ def slack(client):
 
 
 def check_outage(cluster, client):
-    names = ("availability", "unavailable", "rto", "detection", "latency max", "latency p90")
-    (availability, unavailable, rto, detection, slowest, p90), report = measure(
+    names = ["availability", "unavailable", "error window", "rto", "detection"]
+    names += ["latency max", "latency p90"]
+    (availability, unavailable, window, rto, detection, slowest, p90), report = measure(
         cluster,
         *(
             f"{name} in {client.region} < {'1%' if name == 'availability' else '1s'}"
@@ -155,7 +156,9 @@ def check_outage(cluster, client):
     faults, failures, error = fault_times(report), client.failures, slack(client)
     outage = covered((call.start, call.end) for call in failures)
     assert unavailable == pytest.approx(outage, abs=error)
-    assert rto == pytest.approx(outage, abs=error)
+    assert window == pytest.approx(outage, abs=error)
+    # The RTO also includes a slow start after the heal; test_recovery.py checks its value.
+    assert rto > outage - error
     noticed = min(min(call.end, call.start + 1) for call in failures)
     assert any(abs(noticed - start - detection) < error for start, _ in faults)
     assert slowest == pytest.approx(max(c.end - c.start for c in client.calls), abs=error)
