@@ -19,7 +19,8 @@ let settings =
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
-    "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DataCommands", "ExperimentMetrics",
+    "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DataCommands", "Emulators",
+    "ExperimentMetrics",
     "ObjectStore", "Telemetry", "Timeline", "UserText", "YAML",
 ]
 
@@ -251,6 +252,7 @@ let aws = folder(
     [
         module("AWSProtocols", ["HTTP", "JSON", "Primitives"]),
         module("Audit", ["JSON", "Primitives"]),
+        module("Emulators", ["JSON", "Primitives"]),
         module("IAMPolicy", ["HTTP", "JSON", "Primitives"]),
         module(
             "Authorization",
@@ -351,8 +353,8 @@ let platform = folder(
         module(
             "ClusterFiles",
             [
-                "Ciphers", "CommandKit", "ControlAPI", "EventLoop", "JSON", "Primitives",
-                "Topology", "Tracing", "UserText",
+                "Ciphers", "CommandKit", "ControlAPI", "Emulators", "EventLoop", "JSON",
+                "Primitives", "Topology", "Tracing", "UserText",
             ]
         ),
         module("Dashboard", ["HTTP", "JSON", "Primitives"], files: "Page"),
@@ -487,9 +489,9 @@ let processes = folder(
         module(
             "Gateway",
             [
-                "Compression", "ControlAPI", "DNSFailover", "DataModel", "DynamoAPI", "EventLoop",
-                "GlobalReplication", "HTTP", "HTTPClient", "JSON", "Primitives", "RequestFaults",
-                "SigV4", "TLS", "Tracing",
+                "Compression", "ControlAPI", "DNSFailover", "DataModel", "DynamoAPI", "Emulators",
+                "EventLoop", "GlobalReplication", "HTTP", "HTTPClient", "JSON", "Primitives",
+                "RequestFaults", "SigV4", "TLS", "Tracing",
             ]
         ),
         module(
@@ -621,15 +623,15 @@ let cli = folder(
         module(
             "TableTemplates",
             [
-                "CommandKit", "DynamoAPI", "EventLoop", "JSON", "Primitives", "Topology",
-                "UserText", "YAML",
+                "CommandKit", "DynamoAPI", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives",
+                "Topology", "UserText", "YAML",
             ]
         ),
         module(
             "TemporaryClusters",
             [
-                "ClusterFiles", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient",
-                "JSON", "Primitives", "Topology", "UserText",
+                "ClusterFiles", "CommandKit", "ControlAPI", "Emulators", "EventLoop", "HTTP",
+                "HTTPClient", "JSON", "Primitives", "Topology", "UserText",
             ]
         ),
         module(
@@ -656,9 +658,9 @@ let cli = folder(
         module(
             "Explore",
             [
-                "ClusterCommands", "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics",
-                "HTTP", "HTTPClient", "JSON", "Primitives", "RequestFaults", "TemporaryClusters",
-                "Topology", "UserText",
+                "ClusterCommands", "ClusterFiles", "CommandKit", "ControlAPI", "Emulators",
+                "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON", "Primitives",
+                "RequestFaults", "TemporaryClusters", "Topology", "UserText",
             ]
         ),
         module(
@@ -699,11 +701,11 @@ let cli = folder(
             [
                 "Agent", "CThreads", "ClusterCommands", "ClusterFiles", "CommandKit",
                 "DataCommands", "DaxControl", "DaxHost", "DaxWire", "Demos", "DeployManifests",
-                "DynamoAPI", "EventLoop", "Experiments", "Explore", "Gateway", "GatewayAuth",
-                "JSON", "Migration", "NodeHost", "Primitives", "Recorder", "Replays",
-                "RequestFaults", "SQLShell", "SecurityCommands", "SimCommands", "Simulation",
-                "SnapshotCommands", "Supervisor", "TableJobs", "TableTemplates", "TopUI",
-                "Topology", "UserText",
+                "DynamoAPI", "Emulators", "EventLoop", "Experiments", "Explore", "Gateway",
+                "GatewayAuth", "HTTPClient", "JSON", "Migration", "NodeHost", "Primitives",
+                "Recorder", "Replays", "RequestFaults", "SQLShell", "SecurityCommands",
+                "SimCommands", "Simulation", "SnapshotCommands", "Supervisor", "TableJobs",
+                "TableTemplates", "TemporaryClusters", "TopUI", "Topology", "UserText", "YAML",
             ]
         ),
         tests(

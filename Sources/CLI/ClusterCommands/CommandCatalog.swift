@@ -44,6 +44,10 @@ public enum CommandCatalog {
         (--local ORIGINS): run as "atoll local", with this CORS allow list
         (--local-command LINE): with --local: the command line to suggest for a restart
         (--separate-databases): with --local: one database for each access key and region
+        (--local-banner TEXT): with --local: print this once the cluster serves
+        (--like EMULATOR): as for "atoll exec"
+        (--delay-indexes): with --like: report changes of global indexes as in progress for 2s
+        (--extra-port PORT): also serve all regions on this port of localhost
         --attach: use the nodes that agents run on the topology's hosts
         --fresh: delete the cluster's existing data first
         --fresh-region REGION: delete only this region's data; may be repeated

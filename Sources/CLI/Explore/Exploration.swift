@@ -1,5 +1,6 @@
 import CommandKit
 import EventLoop
+import Glibc
 import RequestFaults
 import UserText
 
@@ -49,7 +50,9 @@ import UserText
             if !self.report.isInterrupted { self.report.problem = .init(error) }
         }
         self.progress.end()
-        _ = await MainLoop.map(self.jobs) { await $0.stop() }
+        var tolerated: [String] = []
+        _ = await MainLoop.map(self.jobs) { tolerated.append(await $0.stop()) }
+        Files.write(Array(tolerated.joined().utf8), to: STDERR_FILENO)
         self.report.finish(seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000)
         return self.report
     }

@@ -1,4 +1,5 @@
 public import CommandKit
+import Emulators
 import Glibc
 import JSON
 import TemporaryClusters
@@ -16,6 +17,7 @@ public enum ExploreCommand {
             --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
             --include-test-code: also aim at the requests of fixtures and test functions
             --whole-command: start pytest again for each trial
+            --like EMULATOR: explore a suite that was written for moto or dynamodb-local
             --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
             --budget DURATION: start no trial after this time, and use what is left for pairs
             --timeout DURATION: end a trial as hung (default: 5s plus three times its baseline)
@@ -44,10 +46,11 @@ public enum ExploreCommand {
             if options.command.isEmpty { options.command = replay.command }
             if !command.has("--consistency") { options.isStrong = replay.isStrong }
             if options.port == 0 { options.port = replay.port }
+            options.emulator = options.emulator ?? replay.like.flatMap(Emulator.init)
             options.includesTestCode = replay.includesTestCode
             options.isWholeCommand = replay.finding.test == nil
         }
-        try self.checkProgram(options.command.first)
+        try self.checkProgram(options.command.first, like: options.emulator)
         let acceptedPath = command.value("--accepted") ?? FindingFiles.defaultAccepted
         let mustExist = command.has("--accepted") && !command.has("--accept")
         let readsAccepted = replay == nil && (mustExist || Files.exists(acceptedPath))
@@ -92,14 +95,16 @@ public enum ExploreCommand {
         return folder.hasPrefix(here) ? String(folder.dropFirst(here.count)) : folder
     }
 
-    private static func checkProgram(_ program: String?) throws(UsageError) {
+    private static func checkProgram(_ program: String?, like emulator: Emulator?)
+        throws(UsageError)
+    {
         guard let program else {
             throw UsageError(
                 "\"atoll explore\" needs a command after --",
                 hint: "For example: atoll explore -- pytest tests/"
             )
         }
-        guard TemporaryCluster.canRun(program) else {
+        guard TemporaryCluster.canRun(program, like: emulator) else {
             throw UsageError(
                 "there is no program \(Escape.terminal(program))",
                 hint: "Name a program on the PATH, or an executable file: -- ./test.sh"

@@ -1,4 +1,6 @@
+import ClusterFiles
 import CommandKit
+import Emulators
 import Topology
 import UserText
 
@@ -20,6 +22,7 @@ struct ExploreOptions: Sendable {
     /// This process takes every `count`th test, or trial of a whole command, from `index` on.
     private(set) var shard = (index: 0, count: 1)
     var port: UInt16 = 0
+    var emulator: Emulator?
 
     init(_ parsed: ParsedCommand) throws(UsageError) {
         self.command = parsed.program
@@ -33,6 +36,8 @@ struct ExploreOptions: Sendable {
         self.jobs = Int(try parsed.number("--jobs", in: 1...UInt64(Self.jobsMax)) ?? 1)
         self.seed = try parsed.number("--seed", in: 0...UInt64.max) ?? 1
         self.port = UInt16(try parsed.number("--port", in: 1_024...65_535) ?? 0)
+        self.emulator = try parsed.emulator()
+        if self.port == 0, self.jobs == 1 { self.port = self.emulator?.fixedPort ?? 0 }
         guard self.port == 0 || self.jobs == 1 else {
             throw UsageError("--port allows only one job", hint: "Omit --jobs or --port.")
         }

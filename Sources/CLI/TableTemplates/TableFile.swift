@@ -10,6 +10,8 @@ public struct TableFile: Sendable {
     public var tables: [TableDescription] = []
     /// The assumptions that were made, and the parts that were skipped.
     public var notes: [String] = []
+    /// The regions in the files that ``Settings/fallbackRegion`` has replaced.
+    var replacedRegions: Set<String> = []
 
     /// The values that come from the cluster and the command line.
     public struct Settings: Sendable {
@@ -17,6 +19,8 @@ public struct TableFile: Sendable {
         public var regions: [String]
         /// The regions of every table, which override those in the file.
         public var chosen: [String]?
+        /// The region that serves every name which the cluster lacks, if there is one.
+        var fallbackRegion: String?
         /// The values of parameters, and of anything else that only AWS knows.
         public var parameters: [String: String] = [:]
         /// The files' encoding, or nil for a command without `--encoding`.
@@ -67,6 +71,7 @@ public struct TableFile: Sendable {
                 empty.append(InputError(stack.path, reader.whyEmpty, hint: ""))
             }
             result.tables += reader.tables
+            result.replacedRegions.formUnion(reader.replacedRegions)
             result.notes += reader.notes.filter { !result.notes.suffix(200).contains($0) }
             names.formUnion(reader.functions.used.union(reader.functions.parameters.keys))
         }

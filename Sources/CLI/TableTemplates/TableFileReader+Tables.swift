@@ -92,7 +92,16 @@ extension TableFileReader {
         -> [String]
     {
         if let chosen = self.settings.chosen { return chosen }
-        let (known, named) = (self.settings.regions, table.list("Replicas").map(\.region))
+        let known = self.settings.regions
+        let named = table.list("Replicas").map { replica in
+            guard let region = replica.region, !known.contains(region),
+                let fallback = self.settings.fallbackRegion
+            else { return replica.region }
+            if self.replacedRegions.insert(region).inserted {
+                self.note("\(fallback) serves \(Self.quoted(region)) in this cluster")
+            }
+            return fallback
+        }
         if self.isValid, named.contains(nil) {
             self.report(node, "\(name): a replica has no Region")
         }

@@ -16,6 +16,8 @@ struct TableFileReader {
     private(set) var notes: [String] = []
     /// Why the file has no table, if it has none.
     var whyEmpty = "there is no table in this file"
+    /// The regions in the file that the fallback region has replaced.
+    var replacedRegions: Set<String> = []
     /// The regions in the file that the cluster lacks.
     var missingRegions: [String] = []
     /// The logical IDs of the tables without a name.

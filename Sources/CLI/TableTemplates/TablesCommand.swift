@@ -1,5 +1,9 @@
 public import CommandKit
+import EventLoop
+import HTTP
+import HTTPClient
 import JSON
+import Topology
 import UserText
 
 /// `atoll table create`: a team's own tables, in the cluster that runs.
@@ -19,10 +23,13 @@ public enum TablesCommand {
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        var cluster = try ClusterDirectory.running(named: command.value("--cluster"))
         if let standstill = cluster.standstill { throw standstill }
-        let file = try self.read(command, cluster.regions.map(\.name))
-        let (outcomes, notes) = try MainLoop.run { loop throws(ClusterError) in
+        var file = try self.read(command, cluster)
+        if let grown = try self.startRegions(file.replacedRegions, in: cluster) {
+            (cluster, file) = (grown, try self.read(command, grown))
+        }
+        let (outcomes, notes) = try MainLoop.run { [cluster, file] loop throws(ClusterError) in
             let maker = TableMaker(cluster, on: loop)
             let outcomes = try await maker.make(file.tables)
             return (outcomes, maker.notes)
@@ -40,11 +47,39 @@ public enum TablesCommand {
         return ExitCode.done
     }
 
+    /// Health-checks each region, which starts it under `--like moto`; nil if none started.
+    private static func startRegions(_ names: Set<String>, in cluster: ClusterState)
+        throws(ClusterError) -> ClusterState?
+    {
+        for name in names.sorted().prefix(TopologyLimits.regionsMax) {
+            var request = HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1")
+            let scope = "local/20200101/\(PercentCoding.encoded(name))/dynamodb/aws4_request"
+            request.setHeader("Authorization", "AWS4-HMAC-SHA256 Credential=\(scope)")
+            let bytes = request.bytes()
+            try MainLoop.run { loop in
+                await withCheckedContinuation { continuation in
+                    loop.exchange(bytes, port: cluster.gatewayPort, timeout: 30_000_000_000) { _ in
+                        continuation.resume()
+                    }
+                }
+            }
+        }
+        let state = ClusterState.read(from: ClusterDirectory(path: cluster.directory))
+        return state?.regions.count == cluster.regions.count ? nil : state
+    }
+
     private static func read(
         _ command: ParsedCommand,
-        _ regions: [String]
+        _ cluster: ClusterState
     ) throws(ClusterError) -> TableFile {
+        let regions = cluster.regions.map(\.name)
         var settings = TableFile.Settings(regions: regions)
+        let path = ClusterDirectory(path: cluster.directory).topologyFile
+        if let topology = try? Topology.load(nameOrPath: path, defaultName: cluster.name),
+            topology.servesAnyRegion
+        {
+            settings.fallbackRegion = topology.region(topology.defaultRegion).name
+        }
         settings.encoding = try command.encoding()
         settings.hasOptions = true
         settings.chosen = try command.value("--regions").map { (text) throws(ClusterError) in

@@ -26,13 +26,17 @@ extension ClientEnvironment {
     }
 
     /// Disables every source of credentials except the access key in the environment.
-    public var withoutCredentialProviders: ClientEnvironment {
+    ///
+    /// An empty file in `folder` replaces the shared AWS files. The Java SDK warns about /dev/null.
+    public func withoutCredentialProviders(in folder: String) -> ClientEnvironment {
+        let path = Files.absolute(folder + "/empty-aws-config")
+        let empty = (try? Files.write([], to: path)) == nil ? "/dev/null" : path
         let names =
             Self.profileVariables + Self.roleVariables + Self.legacyVariables
             + ["AWS_ROLE_ARN", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]
         return names.reduce(self) { $0.without($1) }.setting([
-            "AWS_SHARED_CREDENTIALS_FILE": "/dev/null", "AWS_CONFIG_FILE": "/dev/null",
-            "AWS_CREDENTIAL_PROFILES_FILE": "/dev/null", "AWS_EC2_METADATA_DISABLED": "true",
+            "AWS_SHARED_CREDENTIALS_FILE": empty, "AWS_CONFIG_FILE": empty,
+            "AWS_CREDENTIAL_PROFILES_FILE": empty, "AWS_EC2_METADATA_DISABLED": "true",
         ])
     }
 

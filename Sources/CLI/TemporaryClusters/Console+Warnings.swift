@@ -1,12 +1,20 @@
 public import CommandKit
+import Emulators
 
-/// Warnings about a program that may be calling AWS instead of the cluster.
+/// Warnings about a program that may be calling AWS, or expecting another emulator.
 extension Console {
     public func warnOfRealCredentials(from source: String) {
         self.error(
             "warning: the program inherits AWS credentials from \(source), so an SDK that ignores "
                 + "AWS_ENDPOINT_URL_DYNAMODB would reach real AWS",
             hint: "Add --isolate to give it dummy credentials."
+        )
+    }
+
+    func noteDifferences(from emulator: Emulator) {
+        self.error(
+            "note: tests that rely on these details of \(emulator.title) fail even with --like",
+            hint: "Its order of Scan results and of attributes, its error texts, and its page ends."
         )
     }
 

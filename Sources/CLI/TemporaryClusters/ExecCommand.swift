@@ -1,4 +1,6 @@
+import ClusterFiles
 public import CommandKit
+import Emulators
 import EventLoop
 import Glibc
 import Topology
@@ -10,13 +12,16 @@ import Topology
 @MainLoop public final class ExecCommand {
     public nonisolated static let specification = """
         exec: run a command against a temporary cluster and return its exit status
-        [TOPOLOGY]: a file or a built-in name (default three-regions)
+        [TOPOLOGY]: a file or a built-in name (default three-regions; with --like, local)
         -- COMMAND …: the command; AWS SDKs and atoll find the cluster through its environment
+        --like EMULATOR: run a suite that was written for moto or dynamodb-local
+        --port PORT: also serve localhost:PORT (default with --like dynamodb-local: 8000)
         --no-immediate: do not turn on immediate mode: tables need waiters, reads can be stale
         --keep-credentials: pass on your AWS credentials instead of dummy ones
         (--with-atoll): use the environment and warnings of the with-atoll script
         $ atoll exec -- npm test # three regions
         $ atoll exec local -- go test ./... # one node that serves every region name
+        $ atoll exec --like dynamodb-local -- npm test # a suite that expects port 8000
         """
 
     /// The exit status that shells use for a missing command.
@@ -41,14 +46,18 @@ import Topology
                 hint: "For example: atoll exec -- npm test"
             )
         }
-        guard TemporaryCluster.canRun(program) else {
+        let emulator = try command.emulator()
+        let port = try command.port("--port") ?? emulator?.fixedPort
+        guard TemporaryCluster.canRun(program, like: emulator) else {
             console.error(
                 "there is no program \(program)",
                 hint: "Name a program on the PATH, or an executable file: -- ./test.sh"
             )
             return self.notFound
         }
-        let source = try TopologySource.named(command.positional(0) ?? StartCommand.defaultTopology)
+        let defaultName = emulator == nil ? StartCommand.defaultTopology : "local"
+        let source = try TopologySource.named(command.positional(0) ?? defaultName)
+        if emulator != nil { try source.topology.checkAllowsEmulation() }
         guard !source.topology.hasHosts else {
             throw ClusterError(
                 "\(source.topology.path) lists hosts, but \"atoll exec\" runs all nodes here",
@@ -56,11 +65,20 @@ import Topology
             )
         }
         return try MainLoop.run { loop throws(ClusterError) in
-            try await ExecCommand(command, console, on: loop).run(on: source.topology)
+            try await ExecCommand(command, console, on: loop).run(
+                on: source.topology,
+                like: emulator,
+                port: port
+            )
         }
     }
 
-    private func run(on topology: Topology) async throws(ClusterError) -> Int32 {
+    private func run(on topology: Topology, like emulator: Emulator?, port: UInt16?)
+        async throws(ClusterError) -> Int32
+    {
+        if let port, let taken = await PortCheck(on: self.loop).taken([(port, "--port")]).first {
+            throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
+        }
         for number in Inheritance.stopSignals {
             _ = try? self.loop.onSignal(number) { self.handle(signal: number) }
         }
@@ -68,10 +86,14 @@ import Topology
             topology,
             root: try TemporaryCluster.makeRoot("exec", on: self.loop),
             isImmediate: !self.command.has("--no-immediate"),
-            isRecorded: true,
+            // A recording would keep further regions from starting.
+            isRecorded: emulator != .moto,
+            like: emulator,
+            extraPort: port,
             on: self.loop
         )
         let cluster = temporary.cluster
+        try temporary.installStandIn(ports: [cluster.state.gatewayPort, port].compactMap { $0 })
         let keepsCredentials = self.command.has("--keep-credentials")
         let isWrapped = self.command.has("--with-atoll")
         let variables = temporary.variables(
@@ -84,10 +106,11 @@ import Topology
             self.console.warnOfRealCredentials(from: source)
         }
         let before = await cluster.requestCount()
-        let status = await self.runProgram(with: variables)
+        let status = await self.runProgram(with: variables.setting(["ATOLL_EXEC": "1"]))
         // A status above 128 means that a signal interrupted the command.
         if status <= 128, await cluster.isUnused(since: before) { self.console.warnOfNoRequests() }
-        await temporary.stop()
+        Files.write(Array(await temporary.stop().utf8), to: STDERR_FILENO)
+        if let emulator, (1...128).contains(status) { self.console.noteDifferences(from: emulator) }
         return status
     }
 

@@ -25,7 +25,7 @@ struct ExecEnvironment {
             region: self.isWrapped ? self.state.regions[0].name : region
         )
         if !self.keepsCredentials {
-            result = access.granted(to: result.withDummyKey.withoutCredentialProviders)
+            result = access.granted(to: result.withDummyKey.withoutCredentialProviders(in: root))
         } else if self.inherited.realCredentialSource != nil {
             result = self.restoring(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
         }

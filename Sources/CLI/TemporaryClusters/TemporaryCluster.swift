@@ -1,5 +1,6 @@
 import ClusterFiles
 public import CommandKit
+public import Emulators
 public import EventLoop
 import Glibc
 public import Topology
@@ -10,9 +11,12 @@ public import Topology
     /// The cluster's `ATOLL_DIR`.
     public let root: String
     private let topology: Topology
+    private let emulator: Emulator?
 
     /// Starts a cluster in immediate mode that records no history.
-    public init(yaml: String, name: String, on loop: EventLoop) async throws(ClusterError) {
+    public init(yaml: String, name: String, like emulator: Emulator?, on loop: EventLoop)
+        async throws(ClusterError)
+    {
         let root = try Self.makeRoot(name, on: loop)
         let (bytes, path) = (Array(yaml.utf8), "\(root)/\(name).yaml")
         guard let topology = try? Topology(yaml: bytes, path: path) else {
@@ -23,7 +27,14 @@ public import Topology
         } catch {
             throw ClusterError(error)
         }
-        try await self.init(topology, root: root, isImmediate: true, isRecorded: false, on: loop)
+        try await self.init(
+            topology,
+            root: root,
+            isImmediate: true,
+            isRecorded: false,
+            like: emulator,
+            on: loop
+        )
     }
 
     init(
@@ -31,11 +42,13 @@ public import Topology
         root: String,
         isImmediate: Bool,
         isRecorded: Bool,
+        like emulator: Emulator?,
+        extraPort: UInt16? = nil,
         on loop: EventLoop
     )
         async throws(ClusterError)
     {
-        let launch = ClusterLaunch(
+        var launch = ClusterLaunch(
             topologyFile: topology.path,
             name: "tests",
             root: root,
@@ -46,7 +59,9 @@ public import Topology
             // Leave the default ports free, and stay below the kernel's ephemeral range.
             firstPortOffset: Int.random(in: 2..<44) * 500
         )
-        (self.topology, self.root) = (topology, root)
+        if let emulator { launch.options += ["--like", emulator.rawValue] }
+        if let extraPort { launch.options += ["--extra-port", "\(extraPort)"] }
+        (self.topology, self.root, self.emulator) = (topology, root, emulator)
         do throws(ClusterError) {
             self.cluster = try await RunCluster.start(topology, launch, on: loop)
         } catch {
@@ -56,9 +71,9 @@ public import Topology
     }
 
     /// Whether a program can be started with ``variables(keepsCredentials:isWrapped:)``.
-    public nonisolated static func canRun(_ program: String) -> Bool {
+    public nonisolated static func canRun(_ program: String, like emulator: Emulator?) -> Bool {
         let searchPath = ClientEnvironment.current.searchPath
-        return program == "atoll"
+        return program == "atoll" || program == "java" && emulator == .dynamoDBLocal
             || Files.isProgram(program, searchPath: searchPath, directory: ".")
     }
 
@@ -69,12 +84,21 @@ public import Topology
             state: self.cluster.state,
             keepsCredentials: keepsCredentials,
             isWrapped: isWrapped
-        ).variables(root: self.root)
+        ).variables(root: self.root).without("ATOLL_EXEC").without("ATOLL_LIKE")
+            .setting(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
     }
 
-    public func stop() async {
+    /// Puts `java` on the command's `PATH` if the cluster replaces DynamoDB Local.
+    public func installStandIn(ports: [UInt16]) throws(ClusterError) {
+        guard self.emulator == .dynamoDBLocal else { return }
+        try JavaStandIn.install(in: self.root + "/bin", clusterPorts: ports)
+    }
+
+    /// Returns the list of requests that only `--like` has accepted, as text; empty if none.
+    public func stop() async -> String {
         await self.cluster.stop()
-        try? Files.remove(self.root)
+        defer { try? Files.remove(self.root) }
+        return ClusterDirectory(path: self.cluster.state.directory).toleratedSummary
     }
 
     /// Creates a directory that has `atoll` in its folder `bin`.

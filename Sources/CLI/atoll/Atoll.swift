@@ -19,6 +19,7 @@ import SnapshotCommands
 import Supervisor
 import TableJobs
 import TableTemplates
+import TemporaryClusters
 import TopUI
 
 /// The one binary: commands for people and programs, and the processes of a cluster.
@@ -41,6 +42,7 @@ import TopUI
                 }
             ),
             (LocalCommand.all, LocalCommand.run),
+            (JavaStandIn.all, JavaStandIn.run),
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
             (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),

@@ -23,6 +23,9 @@ enum GatewayCommand {
             --global-endpoint VALUE: as for "atoll up"
             (--local ORIGINS): as for "atoll up"
             (--separate-databases): as for "atoll up"
+            (--like EMULATOR): as for "atoll up"
+            (--delay-indexes): as for "atoll up"
+            (--extra-port PORT): as for "atoll up"
             --routes JSON: which regions are switched off, and whether health checks run
             --endpoints JSON: endpoint faults that are active at startup
             --request-rules JSON: request faults that are active at startup
@@ -48,6 +51,8 @@ enum GatewayCommand {
         var configuration = first
         configuration.traces = traces
         configuration.local = LocalCommand.endpoint(for: command, topology)
+        configuration.emulation = try EmulationSettings(command, topology)
+        configuration.extraPort = try command.port("--extra-port")
         configuration.servesAnyRegion = topology.servesAnyRegion
         if topology.servesAnyRegion, topology.nodes.count == 1 {
             // Tools for DynamoDB Local take an open port to mean that the server is ready.

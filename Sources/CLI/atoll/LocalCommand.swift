@@ -1,5 +1,6 @@
 import ClusterFiles
 import CommandKit
+import Emulators
 import EventLoop
 import Gateway
 import Glibc
@@ -19,6 +20,9 @@ struct LocalCommand {
             -delayTransientStatuses: keep tables and indexes in statuses such as CREATING for 2s
             -optimizeDbBeforeStartup: compact the data first; needs -dbPath
             -disableTelemetry: no effect; Atoll sends no telemetry
+            --like EMULATOR: accept what moto or dynamodb-local accepts and AWS rejects
+            (--stand-in FOLDER): run as the java command in this folder
+            (--cluster-port PORT): with --stand-in: a port of the cluster to use; may be repeated
             (--database FOLDER): serve one further database of another "atoll local"
             (-help): the same as --help
             (-version): print the version
@@ -48,7 +52,13 @@ struct LocalCommand {
         } else if command.has("-version") {
             console.print("atoll \(Atoll.version)\n")
         } else {
-            try LocalCommand(options: LocalOptions(command), console: console).start()
+            let options = try LocalOptions(command)
+            if let folder = command.value("--stand-in") {
+                let ports = command.values("--cluster-port").compactMap { UInt16($0) }
+                try StandInServer(options: options, folder: folder, clusterPorts: ports)
+                    .serve(console)
+            }
+            try LocalCommand(options: options, console: console).start()
         }
         return ExitCode.done
     }
@@ -66,7 +76,7 @@ struct LocalCommand {
 
     private func start() throws(ClusterError) -> Never {
         if let path = self.options.database { try self.waitForLock(ClusterDirectory(path: path)) }
-        let ports = try self.choosePorts()
+        var ports = try self.choosePorts()
         try self.chooseRoot()
         let directory = ClusterDirectory(cluster: self.options.cluster)
         let lock = try DirectoryLock.take(directory) {
@@ -75,8 +85,16 @@ struct LocalCommand {
         try self.waitForOrphans(in: directory)
         if self.options.compacts { try self.compactDatabases(of: directory) }
         let file = directory.path + "/local.yaml"
+        // `--like moto` adds regions, which keep their data across restarts.
+        let stored = (try? Charter.load(path: directory.charterFile))?.regions ?? []
+        let regions =
+            ["us-east-1"] + stored.filter { !$0.isGone && $0.name != "us-east-1" }.map(\.name)
+        if self.options.emulator == .moto || regions.count > 1 {
+            ports = try self.choosePortRanges()
+        }
+        let topology = self.options.topology(regions: regions, ports: ports)
         do throws(FileError) {
-            try Files.write(Array(self.options.topology(ports: ports).utf8), to: file)
+            try Files.write(Array(topology.utf8), to: file)
         } catch {
             throw ClusterError(error)
         }
@@ -85,6 +103,9 @@ struct LocalCommand {
             for note in self.options.notes { self.console.print("  \(note)\n") }
             words += ["--local", self.options.origins, "--listen", self.options.address.text]
             words += ["--local-command", self.options.commandLine]
+            words += ["--local-banner", self.options.banner]
+            if let emulator = self.options.emulator { words += ["--like", emulator.rawValue] }
+            if self.options.delaysOnlyIndexes { words.append("--delay-indexes") }
             if !self.options.isShared { words.append("--separate-databases") }
         } else {
             words.append("--die-with-parent")
@@ -119,6 +140,24 @@ struct LocalCommand {
             }
             let ports = fixed.map(\.port) + listeners.map(\.port).filter { $0 != port }
             return zip(keys, ports).map { "\($0): \($1)" }
+        }
+    }
+
+    /// Finds consecutive ports for any number of regions, below the kernel's ephemeral range.
+    private func choosePortRanges() throws(ClusterError) -> [String] {
+        let (keys, width) = (["control", "regions", "nodes", "peers"], TopologyLimits.regionsMax)
+        let starts = stride(from: 10_000, to: 32_000, by: keys.count * width).shuffled()
+        let (publicPort, count) = (Int(self.options.port), keys.count * width)
+        return try MainLoop.run { (loop) throws(ClusterError) in
+            for start in starts where !(start..<start + count).contains(publicPort) {
+                let isFree = (start..<start + count).allSatisfy { port in
+                    (try? loop.listen(port: UInt16(port)) { $0.abort() })?.close() != nil
+                }
+                guard isFree else { continue }
+                return ["gateway: \(publicPort)"]
+                    + keys.enumerated().map { "\($1): \(start + $0 * width)" }
+            }
+            throw ClusterError("no ports are free", hint: "List running clusters: atoll status")
         }
     }
 

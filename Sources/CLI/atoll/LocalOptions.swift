@@ -1,7 +1,8 @@
+import ClusterFiles
 import CommandKit
+import Emulators
 import EventLoop
 import Gateway
-import Topology
 import UserText
 
 /// DynamoDB Local's flags, validated.
@@ -17,16 +18,14 @@ struct LocalOptions {
     let isShared: Bool
     let delaysStatuses: Bool
     let compacts: Bool
+    let emulator: Emulator?
     /// The cluster's directory, if it is a further database of another `atoll local`.
     let database: String?
     /// The command that starts this instance again, as a line for a shell.
     let commandLine: String
 
     init(_ command: ParsedCommand) throws(UsageError) {
-        let text = command.value("-port") ?? "\(Self.defaultPort)"
-        guard let port = UInt16(text), TopologyLimits.ports.contains(Int(port)) else {
-            throw UsageError("-port \(text) is invalid", hint: "Use a port from 1024 to 65535.")
-        }
+        let port = try command.port("-port") ?? Self.defaultPort
         let host = command.value("--listen") ?? "127.0.0.1"
         guard let address = ListenAddress(host) else {
             throw UsageError(
@@ -39,7 +38,9 @@ struct LocalOptions {
         self.folder = command.value("-dbPath")
         self.origins = command.value("-cors") ?? "*"
         self.isInMemory = command.has("-inMemory")
-        self.isShared = command.has("-sharedDb")
+        self.emulator = try command.emulator()
+        // moto separates regions, but not access keys.
+        self.isShared = command.has("-sharedDb") || self.emulator == .moto
         self.delaysStatuses = command.has("-delayTransientStatuses")
         self.compacts = command.has("-optimizeDbBeforeStartup")
         self.database = command.value("--database")
@@ -75,20 +76,38 @@ struct LocalOptions {
         return self.isInMemory && self.port != Self.defaultPort ? "local-\(self.port)" : "local"
     }
 
+    /// Whether only global indexes have transient statuses, as in DynamoDB Local.
+    var delaysOnlyIndexes: Bool { self.delaysStatuses && self.emulator == .dynamoDBLocal }
+    private var delaysTables: Bool { self.delaysStatuses && !self.delaysOnlyIndexes }
+
+    /// DynamoDB Local's start-up lines, which launchers wait for and parse.
+    var banner: String {
+        """
+        Initializing DynamoDB Local with the following configuration:
+        Port:\t\(self.port)
+        InMemory:\t\(self.isInMemory)
+        DbPath:\t\(Escape.terminal(self.folder ?? "null", max: 4_096))
+        SharedDb:\t\(self.isShared)
+        shouldDelayTransientStatuses:\t\(self.delaysStatuses)
+        CorsParams:\t\(self.origins)
+
+        """
+    }
+
     /// The topology `local` with these options; `ports` are the entries of its listeners.
-    func topology(ports: [String]) -> String {
+    func topology(regions: [String], ports: [String]) -> String {
         let delayed = """
             control-plane-delay: \(Self.transientDelay)
             partitions-per-table: 1
             """
         return """
             # "atoll local" overwrites this file at every start.
-            regions: [{name: us-east-1, nodes: 1}]
+            regions: [\(regions.map { "{name: \($0), nodes: 1}" }.joined(separator: ", "))]
             replication-factor: 1
             any-region: true
-            \(self.delaysStatuses ? delayed : "immediate: true")
+            \(self.delaysTables ? delayed : "immediate: true")
             ports: {\(ports.joined(separator: ", "))}
-
+            \(self.emulator == .moto || regions.count > 1 ? "network: {latency: none}\n" : "")
             """
     }
 
@@ -102,10 +121,11 @@ struct LocalOptions {
         if !self.isShared {
             notes.append("each access key and region has its own tables; -sharedDb shares them")
         }
-        if self.delaysStatuses {
+        if self.emulator == .moto { notes.append("each AWS region starts with its first request") }
+        if self.delaysTables {
             notes.append(
-                "transient statuses last \(Self.transientDelay), also for tables (DynamoDB Local "
-                    + "delays only global indexes)"
+                "transient statuses last \(Self.transientDelay), also for tables (--like "
+                    + "dynamodb-local delays only global indexes)"
             )
         }
         return notes

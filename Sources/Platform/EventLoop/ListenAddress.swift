@@ -4,6 +4,8 @@ import Glibc
 public struct ListenAddress: Equatable, Sendable {
     /// In the machine's byte order.
     let bits: UInt32
+    /// Whether this is `::1`, the only IPv6 address; ``bits`` is then 127.0.0.1.
+    fileprivate var isIPv6 = false
 
     /// 127.0.0.1: nobody but this machine.
     public static let loopback = ListenAddress(bits: 0x7F00_0001)
@@ -11,7 +13,9 @@ public struct ListenAddress: Equatable, Sendable {
     /// 0.0.0.0: whoever reaches this machine.
     public static let every = ListenAddress(bits: 0)
 
-    private init(bits: UInt32) { self.bits = bits }
+    static let ipv6Loopback = ListenAddress(bits: loopback.bits, isIPv6: true)
+
+    private init(bits: UInt32, isIPv6: Bool = false) { (self.bits, self.isIPv6) = (bits, isIPv6) }
 
     init(_ socket: sockaddr_in) { self.bits = UInt32(bigEndian: socket.sin_addr.s_addr) }
 
@@ -40,6 +44,14 @@ func withAddress<Value>(
     _ port: UInt16,
     _ body: (UnsafePointer<sockaddr>) -> Value
 ) -> Value {
+    if address.isIPv6 {
+        var socket = sockaddr_in6()
+        socket.sin6_family = sa_family_t(AF_INET6)
+        (socket.sin6_port, socket.sin6_addr) = (port.bigEndian, in6addr_loopback)
+        return withUnsafePointer(to: &socket) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0) }
+        }
+    }
     var socket = sockaddr_in()
     socket.sin_family = sa_family_t(AF_INET)
     socket.sin_port = port.bigEndian

@@ -65,6 +65,10 @@ private struct SocketQuery {
         self.request.id.idiag_src.0 = local.sin_addr.s_addr
         self.request.id.idiag_dst.0 = remote.sin_addr.s_addr
         self.request.id.idiag_cookie = (.max, .max)
+        guard local.sin_family == AF_INET6 else { return }
+        self.request.sdiag_family = UInt8(AF_INET6)
+        self.request.id.idiag_src = (0, 0, 0, UInt32(1).bigEndian)
+        self.request.id.idiag_dst = self.request.id.idiag_src
     }
 
     /// All zeros when there is no such socket, or no descriptor to ask with; nil when the kernel

@@ -183,6 +183,35 @@ extension EventLoop {
         try TCPListener.start(self.state, address, port: port, isShared: isShared, onAccept)
     }
 
+    /// Listens on `::1`; returns nil if this machine lacks that address.
+    public func listenOnIPv6Loopback(
+        port: UInt16,
+        onAccept: @escaping (TCPConnection) -> Void
+    ) throws(LoopError) -> TCPListener? {
+        do throws(LoopError) {
+            return try self.listen(port: port, at: .ipv6Loopback, onAccept: onAccept)
+        } catch {
+            // Clients of `localhost` would reach the other program.
+            if error.code == UV_EADDRINUSE.rawValue { throw error }
+            return nil
+        }
+    }
+
+    /// Listens on both addresses that `localhost` can resolve to.
+    public func listenOnLocalhost(
+        port: UInt16,
+        onAccept: @escaping (TCPConnection) -> Void
+    ) throws(LoopError) -> [TCPListener] {
+        let first = try self.listen(port: port, onAccept: onAccept)
+        do throws(LoopError) {
+            let second = try self.listenOnIPv6Loopback(port: first.port, onAccept: onAccept)
+            return [first, second].compactMap { $0 }
+        } catch {
+            first.close()
+            throw error
+        }
+    }
+
     /// Connects to a port of this machine, or of the ``HostBook``.
     ///
     /// `done` is called from the loop and sets the callbacks. With `ofAnyUser`
@@ -228,11 +257,19 @@ extension LoopHandle {
         ) -> Int32
     ) -> sockaddr_in? {
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return nil }
-        var address = sockaddr_in()
-        var length = Int32(MemoryLayout<sockaddr_in>.size)
-        let status = withUnsafeMutablePointer(to: &address) {
+        var storage = sockaddr_in6()
+        var length = Int32(MemoryLayout<sockaddr_in6>.size)
+        let status = withUnsafeMutablePointer(to: &storage) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { ask(tcp, $0, &length) }
         }
-        return status == 0 ? address : nil
+        guard status == 0 else { return nil }
+        var address = withUnsafeBytes(of: storage) { $0.load(as: sockaddr_in.self) }
+        if address.sin_family == AF_INET6 {
+            // Callers see ::1 as 127.0.0.1 in the family AF_INET6, and any other as 0.0.0.0.
+            var loopback = in6addr_loopback
+            let isLoopback = memcmp(&storage.sin6_addr, &loopback, 16) == 0
+            address.sin_addr.s_addr = isLoopback ? ListenAddress.loopback.bits.bigEndian : 0
+        }
+        return address
     }
 }

@@ -96,8 +96,10 @@ extension ClientConnection {
         self.parser.appendRelayed(request, to: &out)
         // Nodes of a secured cluster reject browsers' requests unless they came through a gateway.
         let isVouched = self.gateway.isClosedInside && request.mayBeOfPage(self.parser.bytes)
-        guard self.record != nil || self.trace != nil || isVouched else { return }
+        let isEmulated = self.gateway.emulation != nil
+        guard self.record != nil || self.trace != nil || isVouched || isEmulated else { return }
         var lines = self.record == nil ? [] : Self.historyLines
+        if isEmulated { lines += "Accept-Encoding: identity\r\n".utf8 }
         if isVouched { lines += "Via: 1.1 atoll\r\n".utf8 }
         if let trace = self.trace { lines += trace.sent(at: self.gateway.loop.now) }
         // The lines go before the empty line that ends the head.

@@ -51,8 +51,10 @@ extension ClientConnection {
 
     private var pathRange: Range<Int> { self.request?.path ?? 0..<0 }
 
-    /// `GET /`, by which load balancers and people see whether the service is there.
-    var isHealthCheck: Bool { self.method == .get && self.pathRange.count == 1 }
+    /// `GET /` or `HEAD /`, with which load balancers and launchers check the service.
+    var isHealthCheck: Bool {
+        (self.method == .get || self.method == .head) && self.pathRange.count == 1
+    }
 
     /// One of the global endpoint, which goes on to a node.
     var isRouteCheck: Bool {

@@ -1,3 +1,4 @@
+import ControlAPI
 import EventLoop
 import HTTP
 import RequestFaults
@@ -68,6 +69,8 @@ final class ClientConnection: NodeCaller {
     @exclusivity(unchecked) var fault: FaultLabel?
     /// Whether the current request bypasses faults and counters; its ``region`` is then nil.
     @exclusivity(unchecked) private(set) var isOfDashboard = false
+    /// The rejections of the current request that `--like` has repaired.
+    var repairs: [ToleratedRequests.Entry] = []
     /// The rule that withholds the response, and resets the connection when it is removed.
     var silencedBy: ActiveRule?
     /// The client counts as disconnected, although it may only have half-closed its socket.
@@ -132,6 +135,11 @@ final class ClientConnection: NodeCaller {
         )
         guard self.state == .busy else { return }
         let body = parser.bytes[response.body]
+        if let emulation = self.gateway.emulation,
+            self.emulate(emulation, status: response.status, body: body)
+        {
+            return
+        }
         self.count(response.status, body, isError: Traffic.blamesService(response.status, body))
         self.trace.take()?.answered(status: response.status, body: body, at: self.gateway.loop.now)
         let added = self.addedHeaders
@@ -148,7 +156,8 @@ final class ClientConnection: NodeCaller {
     /// Passes a successful response on as it is; returns false if the gateway must read or edit it.
     func relayUnparsed(_ response: UnsafeRawBufferPointer) -> Bool {
         guard self.state == .busy, self.keepsAlive, self.record == nil, self.onEnd == nil,
-            self.appliedEffect == nil, self.fault == nil, self.gateway.cors == nil
+            self.appliedEffect == nil, self.fault == nil, self.gateway.cors == nil,
+            self.gateway.emulation == nil
         else { return false }
         self.count(200, [], isError: false)
         self.stream.write { $0.append(contentsOf: response) }
@@ -255,6 +264,7 @@ final class ClientConnection: NodeCaller {
 
     private func finish() {
         self.chunked = nil
+        if self.gateway.emulation != nil { self.repairs = [] }
         self.region = nil
         self.appliedEffect = nil
         self.fault = nil
@@ -359,15 +369,23 @@ final class ClientConnection: NodeCaller {
     private func joinChunks(of request: HTTPRequest) throws(HTTPError) {
         let bytes = self.parser.bytes
         guard let body = ChunkedBody(request, bytes) else { return }
+        if try self.replaceRequest(with: body.joined(request, bytes)) {
+            self.chunked = (request, bytes)
+        }
+    }
+
+    /// Replaces the current request with an unsent one; returns false if that is incomplete.
+    func replaceRequest(with replacement: [UInt8]) throws(HTTPError) -> Bool {
         // What follows is copied for each such request. A client that has sent much ahead hears
         // that this one is the last, and sends the others again.
         let isLast = self.parser.pendingBytes > self.gateway.limits.shortRequestBytes
-        let following = bytes.suffix(isLast ? 0 : self.parser.pendingBytes)
+        let following = self.bytes.suffix(isLast ? 0 : self.parser.pendingBytes)
         var parser = RequestParser()
-        parser.append(body.joined(request, bytes) + following)
-        guard var joined = try parser.next() else { return }
-        if isLast { joined.keepsAlive = false }
-        (self.parser, self.request, self.chunked) = (parser, joined, (request, bytes))
+        parser.append(replacement + following)
+        guard var request = try parser.next() else { return false }
+        if isLast || !self.keepsAlive { request.keepsAlive = false }
+        (self.parser, self.request, self.isSent) = (parser, request, false)
+        return true
     }
 
     private var isTooMuch: Bool {
@@ -387,7 +405,7 @@ final class ClientConnection: NodeCaller {
         )
     }
 
-    private func route() {
+    func route() {
         if self.isControlPath {
             guard self.portRegion == nil, !self.isProxied, self.mayControl else {
                 let place =
@@ -398,8 +416,9 @@ final class ClientConnection: NodeCaller {
             }
             return self.gateway.control(self)
         }
-        if self.gateway.cors != nil, let request = self.request {
+        if self.gateway.cors != nil || self.gateway.emulation != nil, let request = self.request {
             if self.respondsAsLocal(to: request) { return }
+            if let emulation = self.gateway.emulation, self.emulate(emulation) { return }
         }
         guard let region = self.targetRegion() else { return }
         if self.passesToService(in: region) { return }

@@ -23,6 +23,7 @@ extension Gateway {
         routes.serve(GatewayAPI.requests) { self.requestLog.page($0, now: self.loop.now) }
         routes.serve(GatewayAPI.requestMetrics, self.requestMetrics)
         routes.serve(GatewayAPI.setBarriers, self.barriers.set)
+        routes.serve(GatewayAPI.tolerated) { _ in self.emulation?.tolerated ?? .init() }
         routes.serve(GatewayAPI.drain, self.drain)
         routes.serve(GatewayAPI.reload, self.reload)
         routes.serve(GatewayAPI.remark, self.remark)

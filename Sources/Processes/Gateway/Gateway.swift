@@ -51,6 +51,7 @@ public final class Gateway {
     /// Nil unless the gateway replaces DynamoDB Local.
     let cors: CORSPolicy?
     let databases: LocalDatabases?
+    let emulation: Emulation?
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -77,6 +78,9 @@ public final class Gateway {
         self.databases = configuration.local?.databases.map {
             LocalDatabases($0, configuration, on: loop)
         }
+        self.emulation = configuration.emulation.map {
+            Emulation($0, supervisorPort: configuration.servicesPort, on: loop)
+        }
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
@@ -99,6 +103,15 @@ public final class Gateway {
         }
         self.listeners = try self.listen(port: self.port) { self.accept($0, for: nil) }
         self.port = self.listeners[0].port
+        let accept = { self.accept($0, for: nil) }
+        if self.configuration.local != nil,
+            let listener = try self.loop.listenOnIPv6Loopback(port: self.port, onAccept: accept)
+        {
+            self.listeners.append(listener)
+        }
+        if let port = self.configuration.extraPort, port != self.port {
+            self.listeners += try self.loop.listenOnLocalhost(port: port, onAccept: accept)
+        }
         let interval = self.limits.patience.sweepInterval
         self.sweeper = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
             self.sweep()
@@ -142,6 +155,7 @@ public final class Gateway {
         }
         for client in self.clients.values { client.tcp.abort() }
         self.databases?.stop()
+        self.emulation?.stop()
         self.tracer?.close()
         guard self.recorder != nil || self.door != nil else { return }
         self.loop.onTurnEnd = nil

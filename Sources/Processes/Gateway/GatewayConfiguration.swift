@@ -87,6 +87,10 @@ public struct GatewayConfiguration: Sendable {
     public var servesAnyRegion = false
     /// Nil unless the gateway replaces DynamoDB Local.
     public var local: LocalEndpoint?
+    /// Nil without `--like`.
+    public var emulation: EmulationSettings?
+    /// A second port for all regions, on `localhost` only.
+    public var extraPort: UInt16?
     /// Reads regions and routes anew when `POST /_atoll/reload` says that they have changed.
     public var reload: (@Sendable () throws(GatewayError) -> GatewayConfiguration)?
 

@@ -1,3 +1,4 @@
+import Emulators
 import HTTP
 
 /// The behavior that a gateway adds when it replaces DynamoDB Local.
@@ -13,7 +14,7 @@ public struct LocalEndpoint: Sendable {
 }
 
 extension ClientConnection {
-    /// Responds to a CORS preflight or to `GET /`; returns false for any other request.
+    /// Responds to a CORS preflight or a health check; returns false for any other request.
     func respondsAsLocal(to request: HTTPRequest) -> Bool {
         if request.method == .options {
             let isAllowed = !self.corsHeaders.isEmpty
@@ -21,7 +22,9 @@ extension ClientConnection {
             self.answer(status: isAllowed ? 200 : 403, .text, Array(text.utf8))
             return true
         }
-        guard self.isHealthCheck, !self.isRouteCheck else { return false }
+        guard self.isHealthCheck, !self.isRouteCheck,
+            self.gateway.emulation?.settings.emulator != .moto
+        else { return false }
         // Health checks written for DynamoDB Local wait for status 400.
         self.answer(.missingToken)
         return true

@@ -109,6 +109,9 @@ import Timeline
         cluster.run.phase = .ready
         // `atoll up --detach` waits for this write.
         try processes.writeState()
+        if arrival?.isReset != true, let text = cluster.options.start.localBanner {
+            cluster.say(String(text.dropLast()))
+        }
         Arrival.forget(in: cluster.directory)
         self.timeline.camera.add(
             .note,

@@ -90,8 +90,9 @@ public struct UpCommand {
     }
 
     private var localWords: [String] {
-        guard let origins = self.command.value("--local") else { return [] }
-        return ["--local", origins] + ["--separate-databases"].filter(self.command.has)
+        ["--local", "--like", "--extra-port"]
+            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
+            + ["--separate-databases", "--delay-indexes"].filter(self.command.has)
     }
 
     private func file() throws(ClusterError) -> Topology {
@@ -112,6 +113,7 @@ public struct UpCommand {
     /// Rejects setups that would otherwise fail later with an obscure error.
     private func checkCanRun(_ topology: Topology) throws(ClusterError) {
         try AttachedLimits.check(self.command, topology)
+        if self.command.has("--like") { try topology.checkAllowsEmulation() }
         guard Files.size(topology.path) > 0 else {
             throw ClusterError(
                 "\(topology.path) is not a regular file, and the topology must be read more than "
@@ -175,6 +177,9 @@ public struct UpCommand {
     ) throws(ClusterError) -> Int32 {
         let (style, parseFault) = (self.console.style, self.parseFault)
         defer { if self.command.has("--local") { TemporaryRoot.remove(ClusterDirectory.root) } }
+        let directory = ClusterDirectory(cluster: options.cluster)
+        try? Files.remove(directory.toleratedFile)
+        defer { Files.write(Array(directory.toleratedSummary.utf8), to: STDERR_FILENO) }
         return try MainLoop.run { loop in
             let cluster = ClusterContext(topology, ports, options, style: style, on: loop)
             return await Supervisor(cluster, remote: remote, parseFault: parseFault).run()

@@ -30,7 +30,8 @@ import Topology
         let hasClusterKey = topology.security.signatures == .checked
         var granted = door.granted(to: own)
         if plan.isIsolated {
-            granted = (hasClusterKey ? granted : granted.withDummyKey).withoutCredentialProviders
+            granted = (hasClusterKey ? granted : granted.withDummyKey)
+                .withoutCredentialProviders(in: directory.path)
         }
         let shared = granted.pointing(to: address, region: region)
             .setting([

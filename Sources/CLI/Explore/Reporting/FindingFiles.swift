@@ -1,4 +1,5 @@
 import CommandKit
+import Emulators
 import JSON
 import UserText
 
@@ -11,6 +12,8 @@ struct ReplayFile: Codable, Sendable {
     var isStrong: Bool
     var port: UInt16
     var includesTestCode: Bool
+    /// The value of `--like`.
+    var like: String?
     var finding: Finding
 
     static func read(_ path: String) throws(UsageError) -> ReplayFile {
@@ -48,6 +51,7 @@ struct ReplayFile: Codable, Sendable {
         if effects.count > 1 { options += ["--budget", "10m"] }
         if self.isStrong { options += ["--consistency", "strong"] }
         if self.includesTestCode { options.append("--include-test-code") }
+        if let like = self.like { options += ["--like", like] }
         if self.port != 0 { options += ["--port", "\(self.port)"] }
         let comment = [self.finding.location, self.finding.what].map {
             "# \(Escape.terminal($0, max: 300))\n"
@@ -145,5 +149,6 @@ extension ReplayFile {
     init(_ finding: Finding, _ options: ExploreOptions) {
         (self.command, self.isStrong, self.port) = (options.command, options.isStrong, options.port)
         (self.includesTestCode, self.finding) = (options.includesTestCode, finding)
+        self.like = options.emulator?.rawValue
     }
 }

@@ -1,4 +1,5 @@
 import CommandKit
+import Emulators
 import HTTP
 import HTTPClient
 import JSON
@@ -19,14 +20,33 @@ import JSON
     private static let standbys = ["us-west-2", "us-east-2", "us-east-1"]
     private static let keptItemsMax = 100_000
 
-    private let state: ClusterState
+    private var state: ClusterState
+    private let emulator: Emulator?
     let pool: ConnectionPool
     /// The tables that existed before the first test, which every trial starts with.
     private var kept: [Name: Contents] = [:]
     /// The replicas that exploration has added to each table.
     private(set) var added: [Name: [String]] = [:]
 
-    init(_ state: ClusterState, _ pool: ConnectionPool) { (self.state, self.pool) = (state, pool) }
+    init(_ state: ClusterState, _ pool: ConnectionPool, like emulator: Emulator?) {
+        (self.state, self.pool, self.emulator) = (state, pool, emulator)
+    }
+
+    /// The region that serves the program's request; DynamoDB Local shares one database.
+    func home(of request: ProxyRequest) -> String {
+        self.region(for: self.emulator == .dynamoDBLocal ? "" : request.signedRegion).name
+    }
+
+    /// The port at which a request reaches its ``home(of:)``.
+    var homePort: UInt16 {
+        self.emulator == .dynamoDBLocal ? self.state.regions[0].port : self.state.gatewayPort
+    }
+
+    /// Learns of the regions that `--like moto` has added to the cluster.
+    func reloadRegions() {
+        guard self.emulator == .moto else { return }
+        self.state = ClusterState.read(from: .init(path: self.state.directory)) ?? self.state
+    }
 
     /// The region that serves a request which is signed for this name.
     func region(for name: String) -> ClusterState.Region {

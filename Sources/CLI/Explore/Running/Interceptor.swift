@@ -1,6 +1,7 @@
 import ClusterCommands
 import CommandKit
 import ControlAPI
+import Emulators
 import EventLoop
 import HTTP
 import JSON
@@ -74,10 +75,13 @@ import TemporaryClusters
     }
 
     func respond(to request: ProxyRequest) async -> ProxyResponse? {
+        if request.path == Emulator.resetPath {
+            for name in self.known.keys { await self.forget(name) }
+        }
         guard let operation = request.operation, let body = try? JSONValue(parsing: request.body)
         else { return await self.forward(request) }
         let summary = RequestSummary(operation: operation, body: body)
-        let home = self.tables.region(for: request.signedRegion).name
+        let home = self.tables.home(of: request)
         let names = summary.tables.sorted().map { ClusterTables.Name(region: home, table: $0) }
         await self.turnstile.enter()
         let (response, isDelayed) =
@@ -100,7 +104,7 @@ import TemporaryClusters
         guard !self.isFinished else { return nil }
         return await self.tables.pool.send(
             request.forwarded(query: effect.map { "\(RequestEffect.parameter)=\($0.rawValue)" }),
-            to: region.map { self.tables.region(for: $0).port } ?? self.cluster.state.gatewayPort,
+            to: region.map { self.tables.region(for: $0).port } ?? self.tables.homePort,
             keepsAlive: request.message.keepsAlive
         )
     }
@@ -113,13 +117,11 @@ import TemporaryClusters
     {
         guard let name else { return await self.forward(request) }
         if operation == "GetShardIterator" { self.streamTable = name.table }
-        if operation == "DeleteTable", self.known[name] != nil {
-            await self.settle()
-            await self.tables.removeReplicas(of: name)
-            self.split.forget(name)
-            self.known[name] = nil
-        }
+        if operation == "DeleteTable", self.known[name] != nil { await self.forget(name) }
         let response = await self.forward(request)
+        if name.region != request.signedRegion || operation == "UpdateTable" {
+            self.tables.reloadRegions()
+        }
         guard operation == "DescribeTable", self.tables.added[name] != nil,
             var table = response?.json["Table"]
         else { return response }
@@ -127,6 +129,14 @@ import TemporaryClusters
             table[member] = nil
         }
         return ProxyResponse(["Table": table])
+    }
+
+    /// Prepares for the deletion of a table by the program.
+    private func forget(_ name: ClusterTables.Name) async {
+        await self.settle()
+        await self.tables.removeReplicas(of: name)
+        self.split.forget(name)
+        self.known[name] = nil
     }
 
     /// Learns the keys of tables, and makes them global if the run calls for that.
@@ -209,7 +219,7 @@ import TemporaryClusters
     }
 
     private func identify(_ request: ProxyRequest, _ summary: RequestSummary) -> Exchange {
-        let home = self.tables.region(for: request.signedRegion).name
+        let home = self.tables.home(of: request)
         let tables = summary.parts.map { self.known[.init(region: home, table: $0.table)] }
         let shapes = zip(summary.parts, tables).map { part, table in
             [
@@ -294,7 +304,7 @@ import TemporaryClusters
         in region: String?,
         effect: RequestEffect?
     ) async -> ProxyResponse? {
-        let home = self.tables.region(for: request.signedRegion).name
+        let home = self.tables.home(of: request)
         exchange.region = region ?? home
         var changes: [Exchange.Change] = []
         for case (let part, let item?) in zip(exchange.request.parts, exchange.items)

@@ -45,8 +45,18 @@ import Topology
         } catch {
             throw ClusterError(error.description, hint: "Stop what uses that port, or omit --port.")
         }
-        self.temporary = try await TemporaryCluster(yaml: Self.topology, name: "explore", on: loop)
-        self.tables = ClusterTables(self.temporary.cluster.state, ConnectionPool(loop))
+        self.temporary = try await TemporaryCluster(
+            yaml: Self.topology,
+            name: "explore",
+            like: options.emulator,
+            on: loop
+        )
+        try self.temporary.installStandIn(ports: [self.proxy.port])
+        self.tables = ClusterTables(
+            self.temporary.cluster.state,
+            ConnectionPool(loop),
+            like: options.emulator
+        )
         self.program = TestProgram(log: self.temporary.root + "/output.log", on: loop)
         self.proxy.handler = { [unowned self] in await self.respond(to: $0) }
     }
@@ -58,12 +68,13 @@ import Topology
         self.program.terminate()
     }
 
-    func stop() async {
+    /// Returns the list of requests that only `--like` has accepted.
+    func stop() async -> String {
         await self.program.stop()
         self.proxy.close()
         self.proxy.handler = { _ in nil }
         self.tables.pool.close()
-        await self.temporary.stop()
+        return await self.temporary.stop()
     }
 
     /// Starts the command for the first time.

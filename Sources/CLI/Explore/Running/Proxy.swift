@@ -74,16 +74,16 @@ struct ProxyResponse: Sendable {
 
     private static let connectionsMax = 4_096
 
-    private var listener: TCPListener?
+    private var listeners: [TCPListener] = []
     private var connectionCount = 0
     private var writer = ResponseWriter(seed: 1)
     var handler: Handler = { _ in nil }
 
-    var port: UInt16 { self.listener?.port ?? 0 }
+    var port: UInt16 { self.listeners.first?.port ?? 0 }
 
     /// Port 0 selects a free one.
     func listen(port: UInt16, on loop: EventLoop) throws(LoopError) {
-        self.listener = try loop.listen(port: port) { tcp in
+        self.listeners = try loop.listenOnLocalhost(port: port) { tcp in
             guard self.connectionCount < Self.connectionsMax else { return tcp.abort() }
             self.connectionCount += 1
             let connection = Connection(tcp, of: self)
@@ -92,7 +92,7 @@ struct ProxyResponse: Sendable {
         }
     }
 
-    func close() { self.listener?.close() }
+    func close() { for listener in self.listeners { listener.close() } }
 
     @MainLoop private final class Connection {
         private let tcp: TCPConnection

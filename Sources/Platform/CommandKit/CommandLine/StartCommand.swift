@@ -15,6 +15,9 @@ public struct StartCommand: Sendable {
     /// The `atoll local` command line that became this `atoll up`, if there was one.
     public var localCommand: String? { self.command.value("--local-command") }
 
+    /// The lines that launchers of DynamoDB Local wait for.
+    public var localBanner: String? { self.command.value("--local-banner") }
+
     /// Somebody else started this process and waits until it serves.
     public var isDetached: Bool { self.command.has("--detached") }
 

@@ -1,0 +1,69 @@
+public import CommandKit
+import ControlAPI
+public import Emulators
+import JSON
+public import Topology
+import UserText
+
+extension ParsedCommand {
+    /// The value of `--like`.
+    public func emulator() throws(UsageError) -> Emulator? {
+        guard let name = self.value("--like") else { return nil }
+        guard let emulator = Emulator(rawValue: name) else {
+            throw UsageError(
+                "--like \(Escape.terminal(name)) is not a known emulator",
+                hint: "Use \(Emulator.allCases.map(\.rawValue).joined(separator: " or "))."
+            )
+        }
+        return emulator
+    }
+
+    /// The value of an option that names a port.
+    public func port(_ option: String) throws(UsageError) -> UInt16? {
+        guard let text = self.value(option) else { return nil }
+        guard let port = UInt16(text), TopologyLimits.ports.contains(Int(port)) else {
+            throw UsageError(
+                "\(option) \(Escape.terminal(text)) is invalid",
+                hint: "Use a port from 1024 to 65535."
+            )
+        }
+        return port
+    }
+}
+
+extension Topology {
+    /// Rejects a topology with access control, since `--like` rewrites signed requests.
+    public func checkAllowsEmulation() throws(ClusterError) {
+        guard !self.security.isOff else { return }
+        throw ClusterError(
+            "--like cannot be combined with the security settings of \(self.path)",
+            hint: "Remove 'security' from the topology, or omit --like."
+        )
+    }
+}
+
+extension ClusterDirectory {
+    private static let reasonsShownMax = 20
+
+    /// The file in which a stopping gateway leaves its `ToleratedRequests`.
+    public var toleratedFile: String { self.path + "/tolerated.json" }
+
+    /// Lists the requests of a stopped cluster that AWS would have rejected; empty if none.
+    public var toleratedSummary: String {
+        let json = try? JSONValue(parsing: Files.read(self.toleratedFile))
+        guard let list: ToleratedRequests = try? json?.decoded() else { return "" }
+        let groups = Dictionary(grouping: list.requests) { "\($0.operation) \($0.reason)" }
+            .sorted { $0.key < $1.key }.map(\.value)
+        var text = "atoll: --like accepted these requests, which AWS would have rejected:\n"
+        for group in groups.prefix(Self.reasonsShownMax) {
+            let others =
+                group.count > 1 ? " and \(Figures.count(group.count - 1, "more table"))" : ""
+            let count = Figures.count(group.map(\.count).reduce(0, +), "request")
+            text += "  \(group[0].operation) \(Escape.terminal(group[0].table))\(others) (\(count))"
+            text += "\n    \(Escape.terminal(group[0].reason, max: 300))\n"
+        }
+        let rest = groups.dropFirst(Self.reasonsShownMax).joined().map(\.count)
+            .reduce(list.omitted, +)
+        return rest == 0 ? text : text + "  and \(Figures.count(rest, "more request"))\n"
+    }
+}

@@ -1,0 +1,139 @@
+import ControlAPI
+import Emulators
+import EventLoop
+import HTTP
+import JSON
+import RequestFaults
+
+/// Translates the current request and its response for `--like`.
+extension ClientConnection {
+    private static let repairsMax = 16
+    private static let textLengthMax = 300
+
+    /// Prepares the request for routing; returns true if the emulation has taken it over.
+    func emulate(_ emulation: Emulation) -> Bool {
+        if self.path.hasPrefix("/moto-api") {
+            self.serveMotoAPI()
+            return true
+        }
+        guard emulation.settings.emulator == .moto else { return false }
+        if let source = self.operation,
+            let body = AccountTranslation.fromMoto.translated(source.bytes[source.body])
+        {
+            _ = self.replaceBody(with: body)
+        }
+        guard let launcher = emulation.regions,
+            let region = self.namedRegions.first(where: { name in
+                RegionName.isOfAWS(name)
+                    && (launcher.isStarting(name) || self.gateway.port(of: name) == nil)
+            })
+        else { return false }
+        launcher.launch(region) { failure in
+            guard self.isWaiting else { return }
+            guard failure == nil, self.gateway.port(of: region) != nil else {
+                let cause = failure ?? "it did not start"
+                return self.answer(.refused(400, "Cannot add the region \(region): \(cause)"))
+            }
+            self.route()
+        }
+        return true
+    }
+
+    /// Resends a rejected request or rewrites its response; returns false if neither applies.
+    func emulate(_ emulation: Emulation, status: Int, body: ArraySlice<UInt8>) -> Bool {
+        let error = status == 400 ? try? JSONValue(parsing: Array(body)) : nil
+        if error?.errorName == "ValidationException" {
+            return self.tolerate(error?.errorMessage ?? "", emulation)
+        }
+        for entry in self.repairs { emulation.record(entry) }
+        guard status == 200 else { return false }
+        var rewritten: JSONValue?
+        if emulation.settings.emulator == .moto {
+            rewritten = AccountTranslation.toMoto.translated(body)
+        } else if emulation.indexDelays != nil, self.operationName.hasSuffix("Table"),
+            let response = try? JSONValue(parsing: Array(body))
+        {
+            let (request, now) = (self.json, self.gateway.loop.now)
+            rewritten = emulation.indexDelays?.apply(to: response, request: request, now: now)
+        }
+        guard let rewritten else { return false }
+        self.answer(status: 200, .amazonJSON, rewritten.serialized())
+        return true
+    }
+
+    private func tolerate(_ message: String, _ emulation: Emulation) -> Bool {
+        let (operation, request) = (self.operationName, self.json)
+        guard self.repairs.count < Self.repairsMax, !self.isOfDashboard,
+            let (rule, remedy) = ToleranceRule.find(
+                for: emulation.settings.emulator,
+                operation: operation,
+                request: request,
+                message: message
+            )
+        else { return false }
+        let table = RequestSummary(operation: operation, body: request).tables.min() ?? ""
+        self.repairs.append(
+            ToleratedRequests.Entry {
+                ($0.rule, $0.operation) = (rule.name, operation)
+                $0.table = String(table.unicodeScalars.prefix(Self.textLengthMax))
+                $0.reason = String(message.unicodeScalars.prefix(Self.textLengthMax))
+            }
+        )
+        switch remedy {
+        case .resend(let body):
+            guard self.replaceBody(with: body) else { return false }
+            self.route()
+        case .respond(let body):
+            for entry in self.repairs { emulation.record(entry) }
+            self.answer(status: 200, .amazonJSON, body.serialized())
+        }
+        return true
+    }
+
+    private func serveMotoAPI() {
+        func respond(_ status: Int, _ text: String) {
+            self.answer(
+                status: status,
+                .json,
+                (["status": .string(text)] as JSONValue).serialized()
+            )
+        }
+        // Launchers poll this page to learn that the server is ready.
+        if self.method != .post, self.path.count <= "/moto-api/".count { return respond(200, "ok") }
+        guard self.method == .post, self.path == Emulator.resetPath else {
+            return respond(404, "Atoll serves only POST \(Emulator.resetPath)")
+        }
+        guard !self.isOfPage else { return respond(403, "a web page cannot reset the cluster") }
+        ClusterReset(regionPorts: self.gateway.regions.map(\.port), on: self.gateway.loop) {
+            respond($0 == nil ? 200 : 500, $0.map { "the reset failed: \($0)" } ?? "ok")
+        }.start()
+    }
+
+    /// The region of the signature, and those in which the request creates replicas.
+    private var namedRegions: [String] {
+        let scope = self.portRegion == nil ? self.request?.credentialRegion : nil
+        let updates = self.operationName == "UpdateTable" ? self.json.list("ReplicaUpdates") : []
+        return [String(decoding: self.bytes[scope ?? 0..<0], as: UTF8.self)]
+            + updates.compactMap { $0["Create"]?["RegionName"]?.string }
+    }
+
+    private var operationName: String {
+        RequestNames.operation(of: self.bytes[self.request?.operation ?? 0..<0])
+    }
+
+    private var json: JSONValue {
+        self.operation.flatMap { try? JSONValue(parsing: $0.bytes, in: $0.body) } ?? [:]
+    }
+
+    /// Returns false, and changes nothing, if the new request would exceed a limit.
+    private func replaceBody(with body: JSONValue) -> Bool {
+        guard let request = self.request else { return false }
+        let framing = ["content-length", "content-encoding", "transfer-encoding", "expect"]
+        let lines = self.bytes[request.head].split { $0 == 0x0A || $0 == 0x0D }
+            .filter { !framing.contains(where: $0.isHeader) }
+        let content = body.serialized()
+        var bytes = Array(lines.joined(separator: [0x0D, 0x0A]))
+        bytes += "\r\nContent-Length: \(content.count)\r\n\r\n".utf8
+        return (try? self.replaceRequest(with: bytes + content)) == true
+    }
+}

@@ -1,0 +1,89 @@
+import ControlAPI
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+
+/// Adds a region to the running cluster when a request first names it, as moto has every region.
+///
+/// The supervisor runs one change at a time, so regions start in the order of their requests.
+final class RegionLauncher {
+    private static let pollInterval: UInt64 = 10_000_000
+    private static let timeout: UInt64 = 25_000_000_000
+
+    private let supervisorPort: UInt16
+    private let loop: EventLoop
+    private let topology: (String) -> (path: String, text: String)?
+    /// One entry per waiting connection; the first entry's region is starting.
+    private var waiting: [(region: String, done: (_ failure: String?) -> Void)] = []
+    private var deadline: UInt64 = 0
+
+    init(
+        supervisorPort: UInt16,
+        on loop: EventLoop,
+        topology: @escaping (String) -> (path: String, text: String)?
+    ) {
+        (self.supervisorPort, self.loop, self.topology) = (supervisorPort, loop, topology)
+    }
+
+    func isStarting(_ region: String) -> Bool { self.waiting.first?.region == region }
+
+    func launch(_ region: String, done: @escaping (_ failure: String?) -> Void) {
+        self.waiting.append((region, done))
+        if self.waiting.count == 1 { self.startNext() }
+    }
+
+    private func startNext() {
+        guard let region = self.waiting.first?.region else { return }
+        self.deadline = self.loop.now + Self.timeout
+        self.awaitChange { _ in
+            guard let file = self.topology(region) else {
+                return self.finish("the cluster's topology file cannot be read")
+            }
+            let spec = ChangeSpec {
+                ($0.kind, $0.path, $0.text, $0.replicas) = ("file", file.path, file.text, false)
+            }
+            self.call("POST", SupervisorAPI.startChange.encode(spec)) { _ in
+                self.awaitChange { self.finish($0?.state == "failed" ? $0?.failures.first : nil) }
+            }
+        }
+    }
+
+    /// Waits until no membership change is in progress, and passes on the latest one.
+    private func awaitChange(then resume: @escaping (ChangeStatus?) -> Void) {
+        self.call("GET", SupervisorAPI.change.encode(ChangeQuery())) { json in
+            let status: ChangeStatus? = try? json.decoded()
+            guard status?.isInProgress == true else { return resume(status) }
+            guard self.loop.now < self.deadline else { return self.finish("it timed out") }
+            self.loop.timer(afterNanoseconds: Self.pollInterval) { self.awaitChange(then: resume) }
+        }
+    }
+
+    private func call(
+        _ method: String,
+        _ request: (target: String, body: JSONValue?),
+        then resume: @escaping (JSONValue) -> Void
+    ) {
+        let bytes = HTTPRequestBuilder.control(method, request.target, host: "127.0.0.1")
+            .bytes(body: request.body?.serialized() ?? [])
+        self.loop.exchange(bytes, port: self.supervisorPort, timeout: Self.timeout) { result in
+            let response = try? result.get()
+            if response?.status == 200 { return resume(response?.json ?? .null) }
+            // `atoll local` accepts requests before its supervisor does.
+            guard response == nil || response?.status == 503, self.loop.now < self.deadline else {
+                return self.finish(response?.json?["error"]?.string ?? "no supervisor responds")
+            }
+            self.loop.timer(afterNanoseconds: Self.pollInterval) {
+                self.call(method, request, then: resume)
+            }
+        }
+    }
+
+    private func finish(_ failure: String?) {
+        let region = self.waiting.first?.region
+        let finished = self.waiting.filter { $0.region == region }
+        self.waiting.removeAll { $0.region == region }
+        self.startNext()
+        for entry in finished { entry.done(failure) }
+    }
+}
