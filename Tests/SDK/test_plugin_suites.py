@@ -157,10 +157,10 @@ def run(tmp_path):
         "AWS_MAX_ATTEMPTS": "1",
     }
 
-    def run(tests, options, status=0, **variables):
+    def run(tests, options, status=0, prefix=(), **variables):
         (tmp_path / "test_it.py").write_text(tests)
         done = subprocess.run(
-            [sys.executable, "-Bm", "pytest", "-q", "--tb=short"]
+            [*prefix, sys.executable, "-Bm", "pytest", "-q", "--tb=short"]
             + ["-p", "pytest_atoll.plugin", *options.split()],
             cwd=tmp_path,
             env=environment | variables,

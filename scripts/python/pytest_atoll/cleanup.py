@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import sys
 import time
 from collections.abc import Callable, Generator, Iterable
 from http.client import HTTPConnection, HTTPException
@@ -12,8 +11,10 @@ from typing import Any, NamedTuple
 
 import pytest
 
+from . import moto_resets
 from .atoll import Atoll
 from .program import AtollError
+from .traffic import Call
 
 # Attempts are counted instead of timed, because a test may have frozen the clock.
 DELETE_ATTEMPTS = 100
@@ -32,15 +33,24 @@ class Table(NamedTuple):
 class Cleanup:
     """A pytest plugin that compares table listings, so it covers tables of any client."""
 
-    def __init__(self, cluster: Atoll, patch: pytest.MonkeyPatch, warnings: list[str]):
+    def __init__(
+        self, cluster: Atoll, patch: pytest.MonkeyPatch, warnings: list[str], is_like_moto: bool
+    ):
         self.cluster = cluster
-        self.patch = patch
+        self.is_like_moto = is_like_moto
         self.warnings = warnings
         # Tables that outlive the running test: those of imports and of wider-scoped fixtures.
         self.kept: set[Table] = set()
         # The tables that existed before the first CreateTable under the current moto mock.
         self.before_mock: set[Table] | None = None
-        self.is_moto_patched = False
+        # With --atoll-like moto: the tables that moto's next reset deletes.
+        self.in_moto: set[Table] = set()
+        self.may_have_replicas = False
+        self.resets = moto_resets.MotoResets(
+            patch, self.after_reset if is_like_moto else self.after_mock
+        )
+        # The names of the tables that were deleted because their test or fixture ended.
+        self.deleted: set[str] = set()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self) -> None:
@@ -68,39 +78,56 @@ class Cleanup:
         # Only a complete listing proves that a test has deleted a kept table.
         if not self.cluster.held and len(self.warnings) == warning_count:
             self.kept &= tables
-        self.delete(tables - self.kept)
+        self.expire(tables - self.kept)
 
     def release(self, tables: set[Table]) -> None:
         """Deletes a fixture's tables now, since it may run again with its next parameter."""
         self.kept -= tables
         if tables:
-            self.delete(tables & self.tables())
+            self.expire(tables & self.tables())
 
-    def before_create(self) -> None:
-        """Ties the table that is about to be created to the active `mock_aws`, if there is one."""
-        moto = sys.modules.get("moto.core.models")
-        if moto is None or not hasattr(moto, "MockAWS") or not moto.botocore_stubber.enabled:
-            return
-        if self.before_mock is None:
+    def expire(self, tables: set[Table]) -> None:
+        """Deletes tables whose test or fixture has ended, unless they wait for moto's reset."""
+        if moto_resets.is_mocking():
+            tables = tables - self.in_moto
+        self.in_moto -= tables
+        self.deleted.update(table.name for table in tables)
+        self.delete(tables)
+
+    def before_create(self, call: Call) -> None:
+        """Ties the table that is about to be created to the active moto mock, if there is one."""
+        if moto_resets.is_mocking() and self.before_mock is None:
             self.before_mock = self.tables()
-        if self.is_moto_patched:
-            return
-        original = moto.MockAWS.reset
+            self.resets.watch(call.region)
 
-        def reset(mock: Any) -> None:
-            original(mock)
-            self.after_mock()
-
-        self.patch.setattr(moto.MockAWS, "reset", reset)
-        self.is_moto_patched = True
-
-    def after_mock(self) -> None:
-        before, self.before_mock = self.before_mock, None
-        if before is not None:
+    def after_mock(self, region: str | None) -> None:
+        if region is None and self.before_mock is not None:
+            before, self.before_mock = self.before_mock, None
             self.delete(self.tables() - before - self.kept)
+
+    def leave_to_moto(self, call: Call) -> None:
+        """Gives the table that is about to be created the lifetime that it has in moto."""
+        if moto_resets.is_in_process():
+            self.in_moto.add(Table(call.region, call.table))
+            self.resets.watch(call.region)
+
+    def after_reset(self, region: str | None) -> None:
+        due = {table for table in self.in_moto if region in (None, table.region)}
+        if not due:
+            return
+        self.in_moto -= due
+        if self.may_have_replicas or any(t.region not in self.cluster.tables.ports for t in due):
+            # Only a listing finds replicas and new regions. It is too slow for every reset.
+            names = {table.name for table in due}
+            due = {t for t in self.tables() if t.name in names and region in (None, t.region)}
+        self.kept -= due
+        self.delete(due)
 
     def tables(self, regions: Iterable[str] | None = None) -> set[Table]:
         """Lists all tables except those prepared for `atoll_table`."""
+        if self.is_like_moto and not regions:
+            # The cluster adds a region at that region's first request.
+            self.cluster.tables.ports = self.cluster.ports
         spare = {name for names in self.cluster.tables.spare.values() for name in names}
         found: set[Table] = set()
         requests: dict[str, Any] = {region: {} for region in regions or self.cluster.tables.ports}

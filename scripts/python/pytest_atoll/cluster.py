@@ -7,7 +7,7 @@ import random
 import subprocess
 import time
 
-from . import api, environment, program
+from . import api, environment, like, program
 from .program import AtollError
 
 __tracebackhide__ = True
@@ -24,10 +24,10 @@ class Cluster:
     # The number of regions that `regions` lists; None for all.
     region_limit = None
 
-    def __init__(self, directory, topology="three-regions", immediate=False):
-        self.options = ["--immediate"] if immediate else []
+    def __init__(self, directory, topology="three-regions", immediate=False, options=()):
+        self.options = ["--immediate", *options] if immediate else [*options]
         self.directory = pathlib.Path(directory)
-        self.program = program.find()
+        self.program = self._find_program()
         self.settings = {**os.environ, "ATOLL_DIR": str(self.directory), "NO_COLOR": "1"}
         if home := program.project():
             self.settings.setdefault("ATOLL_HOME", str(home))
@@ -38,6 +38,9 @@ class Cluster:
             self.stop()
             raise
         self.variables = environment.variables(self.endpoint, self.regions[0])
+
+    def _find_program(self):
+        return program.find()
 
     def build(self):
         """scripts/atoll builds first where sources have changed, and says so on the terminal."""
@@ -56,15 +59,19 @@ class Cluster:
                 time.sleep(0.01)
             if "in use" not in self.log:
                 break
+            if "--extra-port" in self.options:
+                # Another offset does not help if the fixed port is the one in use.
+                like.check_free(int(self.options[self.options.index("--extra-port") + 1]))
         raise AtollError(f"atoll up {topology} exited:\n{self.log}")
 
     def launch(self, topology, offset):
         """From the main thread: the kernel ends the cluster with the thread that started it."""
+        # A record has fixed regions, and a cluster like moto adds regions as clients use them.
+        record = [] if like.MOTO in self.options else ["--record", str(self.directory / "record")]
         with open(self.directory / "up.log", "wb") as log:
             self.process = subprocess.Popen(
                 [self.program, "up", topology, "--cluster", "tests", "--fresh",
-                 "--record", str(self.directory / "record"), "--die-with-parent", "--port-offset",
-                 str(offset), *self.options],
+                 *record, "--die-with-parent", "--port-offset", str(offset), *self.options],
                 env=self.settings, stdin=subprocess.PIPE, stdout=log, stderr=subprocess.STDOUT,
                 # Ctrl-C is for the tests, which may want to tidy up.
                 start_new_session=True)

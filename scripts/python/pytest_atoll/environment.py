@@ -47,4 +47,7 @@ def past_proxies():
     if not urllib.request.getproxies():
         return {}
     others = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or "localhost"
-    return dict.fromkeys(("no_proxy", "NO_PROXY"), f"{others},127.0.0.1")
+    if others == "*":
+        return {}
+    hosts = dict.fromkeys([*others.split(","), "localhost", "127.0.0.1"])
+    return dict.fromkeys(("no_proxy", "NO_PROXY"), ",".join(hosts))

@@ -22,8 +22,9 @@ from typing import Any
 import pytest
 from _pytest.runner import runtestprotocol
 
-from . import program
+from . import like, program
 from .call_sites import CallSites
+from .moto_resets import DeferredReset
 from .redirect import Redirect
 from .suite import OTHER_ENDPOINTS
 
@@ -34,12 +35,13 @@ MESSAGE_LENGTH_MAX = 500
 find_program: Callable[[], str] = program.find
 
 
-def start_command() -> int:
+def start_command(emulator: str | None = None) -> int:
     """Runs this pytest command line again under `atoll explore`, and returns its exit status."""
     # Python 3.9 does not have the interpreter's own arguments.
     words = getattr(sys, "orig_argv", [sys.executable, "-m", "pytest", *sys.argv[1:]])
     command = [sys.executable, *(word for word in words[1:] if word != FLAG)]
-    with subprocess.Popen([find_program(), "explore", "--", *command]) as process:
+    options = ["--like", emulator] if emulator else []
+    with subprocess.Popen([find_program(), "explore", *options, "--", *command]) as process:
         while True:
             try:
                 return process.wait()
@@ -60,6 +62,9 @@ def install(config: pytest.Config, arguments: list[str], kept_urls: list[str]) -
         patch.delenv(name, raising=False)
     sites = CallSites(config.rootpath, config.invocation_params.dir)
     Redirect(endpoint, set, kept_urls, sites.attach).install(patch)
+    if os.environ.get(like.VARIABLE) == like.MOTO:
+        resets = DeferredReset(endpoint, patch)
+        Redirect(endpoint, set, kept_urls, resets.before_request).install(patch)
     skip_backoff(patch)
     # Without a path, the explorer starts the whole command for each trial.
     if url.path:

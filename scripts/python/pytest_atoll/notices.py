@@ -14,6 +14,10 @@ NO_REQUESTS = (
     "  Some SDKs (JavaScript v2, Java v1, Java v2 before 2.28) ignore AWS_ENDPOINT_URL_DYNAMODB\n"
     "  and call real AWS. Pass that variable's value to the client as its endpoint."
 )
+OWN_CLUSTER = (
+    "the tests did not use the cluster of atoll exec.\n"
+    "  A topology, --atoll-no-immediate or --atoll-ttl-sweep makes pytest start its own."
+)
 
 
 class Notices:

@@ -7,6 +7,8 @@ import urllib.parse
 
 import pytest
 
+from . import like
+
 FLAGS = {
     "--atoll": "send all DynamoDB requests of the suite to a temporary cluster",
     "--atoll-explore": "find bugs by rerunning each test with one fault at a time (atoll explore)",
@@ -23,6 +25,19 @@ def add(parser: pytest.Parser) -> None:
     group = parser.getgroup("atoll")
     for flag, text in FLAGS.items():
         group.addoption(flag, action="store_true", help=text)
+    group.addoption(
+        "--atoll-like",
+        choices=like.NAMES,
+        metavar="NAME",
+        help="accept the requests that moto or dynamodb-local accepts; implies --atoll",
+    )
+    group.addoption(
+        "--atoll-port",
+        type=port,
+        metavar="PORT",
+        help="with --atoll: also listen on this port; 0 for none "
+        "(default: 8000 with --atoll-like dynamodb-local, otherwise 0)",
+    )
     group.addoption(
         "--atoll-keep-endpoint",
         action="append",
@@ -47,6 +62,12 @@ def endpoint(text: str) -> str:
     if not urllib.parse.urlsplit(text).netloc:
         raise argparse.ArgumentTypeError(f"expected a URL such as http://localhost:9999: {text}")
     return text
+
+
+def port(text: str) -> int:
+    if not (text.isdecimal() and int(text) <= 65535):
+        raise argparse.ArgumentTypeError(f"expected a port from 0 to 65535: {text}")
+    return int(text)
 
 
 def unclaimed_aliases(parser: pytest.Parser, arguments: list[str]) -> dict[str, str]:

@@ -9,9 +9,10 @@ import time
 
 import pytest
 
-from . import credentials, explore, options
+from . import credentials, explore, like, options
 from .atoll import Atoll
-from .notices import Notices
+from .attached import AttachedAtoll
+from .notices import OWN_CLUSTER, Notices
 from .program import AtollError
 from .story import tell
 from .suite import OTHER_ENDPOINTS, Suite
@@ -50,14 +51,18 @@ def prepare(config, chosen, args):
     config.stash[NOTICES] = Notices()
     config.pluginmanager.register(config.stash[NOTICES], "atoll-notices")
     if explore.VARIABLE in os.environ:
+        try:
+            like.check_parent(chosen, "explore")
+        except AtollError as error:
+            raise pytest.UsageError(str(error)) from None
         return explore.install(config, args, chosen.atoll_keep_endpoint or [])
     if chosen.atoll_explore:
         with on_terminal(config):
             try:
-                raise SystemExit(explore.start_command())
+                raise SystemExit(explore.start_command(chosen.atoll_like))
             except AtollError as error:
                 raise pytest.UsageError(str(error)) from None
-    if not (chosen.atoll or chosen.atoll_isolate):
+    if not (chosen.atoll or chosen.atoll_like or chosen.atoll_isolate):
         return
     directory = pathlib.Path(tempfile.mkdtemp(prefix="pytest-atoll-"))
     config.add_cleanup(lambda: shutil.rmtree(directory, ignore_errors=True))
@@ -67,7 +72,7 @@ def prepare(config, chosen, args):
         if not chosen.atoll_keep_credentials:
             # Before the cluster starts, because its trigger functions inherit the environment.
             credentials.isolate(patch, directory)
-        if chosen.atoll:
+        if chosen.atoll or chosen.atoll_like:
             start_suite(config, chosen, directory)
     except AtollError as error:
         raise pytest.UsageError(str(error)) from None
@@ -75,11 +80,16 @@ def prepare(config, chosen, args):
 
 def start_suite(config, chosen, directory):
     name = topology(config, chosen, SUITE_TOPOLOGY)
-    file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
-    with on_terminal(config):
-        cluster = Atoll(directory, file, not chosen.atoll_no_immediate)
-    config.add_cleanup(cluster.stop)
-    if name == SUITE_TOPOLOGY:
+    if running := like.running_cluster(chosen, name != SUITE_TOPOLOGY):
+        cluster = AttachedAtoll(running)
+    else:
+        if os.environ.get(like.EXEC_VARIABLE):
+            config.stash[NOTICES].warnings.append(OWN_CLUSTER)
+        file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
+        with on_terminal(config):
+            cluster = Atoll(directory, file, not chosen.atoll_no_immediate, like.up_options(chosen))
+        config.add_cleanup(cluster.stop)
+    if name == SUITE_TOPOLOGY and not (running and os.environ.get(like.EXEC_VARIABLE)):
         cluster.region_limit = 3
     if not chosen.atoll_keep_credentials:
         credentials.set_default_region(directory, cluster.regions[0])

@@ -35,6 +35,7 @@ class Redirect:
     def install(self, patch: pytest.MonkeyPatch) -> None:
         try:
             from botocore.endpoint import Endpoint
+            from botocore.httpsession import ProxyConfiguration
         except ImportError:
             # Other clients find the cluster through the environment.
             return
@@ -45,6 +46,13 @@ class Redirect:
             return original(endpoint, request)
 
         patch.setattr(Endpoint, "prepare_request", prepare_request)
+        original_proxy = ProxyConfiguration.proxy_url_for
+
+        # botocore applies no_proxy to the client's own endpoint, not to the rewritten URL.
+        def proxy_url_for(configuration: Any, url: str) -> Any:
+            return None if url == f"{self.endpoint}/" else original_proxy(configuration, url)
+
+        patch.setattr(ProxyConfiguration, "proxy_url_for", proxy_url_for)
 
     def rewrite(self, request: Any) -> None:
         target = request.headers.get("X-Amz-Target", "")

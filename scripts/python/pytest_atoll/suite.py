@@ -5,17 +5,23 @@ from __future__ import annotations
 import argparse
 import contextlib
 import json
+import os
 import urllib.request
 from collections.abc import Callable
 
 import pytest
 
-from . import environment
+from . import environment, like
 from .atoll import Atoll
+from .attached import AttachedAtoll
 from .cleanup import Cleanup
+from .hints import Hints
 from .notices import Notices
 from .redirect import Redirect
+from .summary import Summary
 from .tables import DIRECT
+from .tolerated import Tolerated
+from .traffic import Call, Traffic
 
 # The cluster's other services, such as Lambda and CloudWatch, stay with moto or LocalStack.
 OTHER_ENDPOINTS = {
@@ -32,9 +38,14 @@ class Suite:
         self.cluster = cluster
         self.notices = notices
         self.patch = pytest.MonkeyPatch()
-        self.cleanup = (
-            None if options.atoll_keep_tables else Cleanup(cluster, self.patch, notices.warnings)
-        )
+        self.emulator = like.name(options)
+        self.port = like.port(options)
+        self.is_attached = isinstance(cluster, AttachedAtoll)
+        self.is_shared = self.is_attached and "PYTEST_XDIST_WORKER" in os.environ
+        # A worker cannot tell its own tables from those that other workers still use.
+        self.keeps_tables = options.atoll_keep_tables or self.is_shared
+        self.cleanup = Cleanup(cluster, self.patch, notices.warnings, self.emulator == like.MOTO)
+        self.traffic = Traffic()
         kept_urls = options.atoll_keep_endpoint or []
         self.redirect = Redirect(cluster.endpoint, self.ports, kept_urls, self.before_request)
         self.has_run_tests = False
@@ -42,6 +53,10 @@ class Suite:
 
     def install(self, config: pytest.Config) -> None:
         config.add_cleanup(self.patch.undo)
+        if self.is_attached:
+            self.remove_other_endpoints()
+        else:
+            self.prepare_children()
         self.patch.setenv("ATOLL_DIR", str(self.cluster.directory))
         # An isolated suite has the default region in its profile, where it overrides nothing.
         variables: Callable[..., dict[str, str]] = environment.variables
@@ -50,8 +65,40 @@ class Suite:
                 self.patch.setenv(name, value)
         self.redirect.install(self.patch)
         config.pluginmanager.register(self, "atoll-suite")
-        if self.cleanup:
+        if not self.keeps_tables:
             config.pluginmanager.register(self.cleanup, "atoll-cleanup")
+        self.install_summary(config.pluginmanager)
+
+    def remove_other_endpoints(self) -> None:
+        """Leaves other services to their mocks, although `atoll exec` has redirected them."""
+        for name in OTHER_ENDPOINTS:
+            if os.environ.get(name) == os.environ.get("AWS_ENDPOINT_URL_DYNAMODB"):
+                self.patch.delenv(name, raising=False)
+
+    def prepare_children(self) -> None:
+        """Sets the variables for xdist workers and for launchers of DynamoDB Local."""
+        self.patch.delenv(like.EXEC_VARIABLE, raising=False)
+        if self.port:
+            self.patch.setenv(like.SHARED_VARIABLE, "1")
+        if self.emulator == like.DYNAMODB_LOCAL:
+            folder = self.cluster.directory / "stand-in"
+            folder.mkdir()
+            run: Callable[..., str] = self.cluster.run
+            served = ["--port", str(self.port)] if self.port else []
+            run("stand-in", str(folder), "--endpoint", self.cluster.endpoint, *served)
+            self.patch.setenv("PATH", os.pathsep.join([str(folder), *os.get_exec_path()]))
+
+    def install_summary(self, plugins: pytest.PytestPluginManager) -> None:
+        summary = Summary()
+        self.traffic.install(self.patch)
+        plugins.register(summary, "atoll-summary")
+        plugins.register(self.traffic, "atoll-traffic")
+        hints = Hints(summary, self.traffic, self.emulator, self.cleanup.deleted, self.is_shared)
+        plugins.register(hints, "atoll-hints")
+        if self.emulator:
+            port = self.cluster.state["gatewayPort"]
+            tolerated = Tolerated(port, summary, self.traffic, self.is_shared)
+            plugins.register(tolerated, "atoll-tolerated")
 
     def ports(self) -> set[int]:
         state = self.cluster.state
@@ -60,11 +107,19 @@ class Suite:
         return {*ports, state["gatewayPort"] + GLOBAL_ENDPOINT_DISTANCE}
 
     def before_request(self, request: object, target: str) -> None:
-        if self.cleanup and target.endswith(".CreateTable"):
-            self.cleanup.before_create()
+        call = Call.of(request, target)
+        self.traffic.record(call)
+        if call.operation == "UpdateTable":
+            self.cleanup.may_have_replicas = True
+        elif call.operation == "CreateTable":
+            if self.emulator == like.MOTO:
+                self.cleanup.leave_to_moto(call)
+            elif not self.keeps_tables:
+                self.cleanup.before_create(call)
 
     def pytest_report_header(self) -> str:
-        return f"atoll: {', '.join(self.cluster.ports)} at {self.cluster.endpoint}"
+        suffix = f", like {self.emulator}" if self.emulator else ""
+        return f"atoll: {', '.join(self.cluster.ports)} at {self.cluster.endpoint}{suffix}"
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_call(self) -> None:
