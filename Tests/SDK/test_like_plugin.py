@@ -73,6 +73,10 @@ class TestTablesLastAsLongAsTheMock:
 @pytest.mark.parametrize("repeat", range(5))
 def test_lax(repeat):
     create_without_index_throughput("orders")
+
+def test_the_fixtures_have_their_usual_regions(atoll, atoll_table):
+    assert atoll.regions == ["us-east-1", "eu-west-1", "ap-northeast-1"]
+    assert atoll_table in tables("ap-northeast-1")
 """
 
 FAILURES = """
@@ -117,11 +121,11 @@ def section(output: str, title: str) -> dict[str, list[str]]:
 
 
 def test_like_moto(run):
-    output = run(HELPERS + MOTO, "--atoll-like=moto -p xdist -n1")
+    output = run(HELPERS + MOTO, "--atoll-like=moto -p xdist -n1", AWS_REGION="eu-west-2")
     ((heading, tests),) = section(output, "AWS would have rejected").items()
     assert heading.startswith("5 x CreateTable: ") and "ProvisionedThroughput" in heading
     assert tests == [*(f"test_lax[{n}]" for n in range(3)), "and 2 more (-vv lists all tests)"]
-    assert "13 passed" in output and "atoll: warning" not in output, output
+    assert "14 passed" in output and "atoll: warning" not in output, output
 
 
 def test_workers_share_the_port_of_dynamodb_local(run):

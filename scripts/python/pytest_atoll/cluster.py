@@ -23,6 +23,8 @@ class Cluster:
     process = None
     # The number of regions that `regions` lists; None for all.
     region_limit = None
+    # The names that `regions` lists, if the cluster adds regions in the order of their use.
+    _listed_regions = None
 
     def __init__(self, directory, topology="three-regions", immediate=False, options=()):
         self.options = ["--immediate", *options] if immediate else [*options]
@@ -135,7 +137,8 @@ class Cluster:
 
     @property
     def regions(self):
-        return [region["name"] for region in self.state["regions"]][:self.region_limit]
+        names = self._listed_regions or [region["name"] for region in self.state["regions"]]
+        return names[:self.region_limit]
 
     @property
     def ports(self):

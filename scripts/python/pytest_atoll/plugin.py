@@ -12,6 +12,7 @@ import pytest
 from . import credentials, explore, like, options
 from .atoll import Atoll
 from .attached import AttachedAtoll
+from .moto_regions import FIXTURE_REGIONS, MotoRegions
 from .notices import OWN_CLUSTER, Notices
 from .program import AtollError
 from .story import tell
@@ -22,6 +23,7 @@ VARIABLES = pytest.StashKey()
 NOTICES = pytest.StashKey()
 SUITE = pytest.StashKey()
 SUITE_TOPOLOGY = str(pathlib.Path(__file__).with_name("suite.yaml"))
+MOTO_TOPOLOGY = str(pathlib.Path(__file__).with_name("moto.yaml"))
 
 
 def pytest_addoption(parser):
@@ -79,8 +81,9 @@ def prepare(config, chosen, args):
 
 
 def start_suite(config, chosen, directory):
-    name = topology(config, chosen, SUITE_TOPOLOGY)
-    if running := like.running_cluster(chosen, name != SUITE_TOPOLOGY):
+    default = MOTO_TOPOLOGY if like.name(chosen) == like.MOTO else SUITE_TOPOLOGY
+    name = topology(config, chosen, default)
+    if running := like.running_cluster(chosen, name != default):
         cluster = AttachedAtoll(running)
     else:
         if os.environ.get(like.EXEC_VARIABLE):
@@ -89,8 +92,11 @@ def start_suite(config, chosen, directory):
         with on_terminal(config):
             cluster = Atoll(directory, file, not chosen.atoll_no_immediate, like.up_options(chosen))
         config.add_cleanup(cluster.stop)
-    if name == SUITE_TOPOLOGY and not (running and os.environ.get(like.EXEC_VARIABLE)):
+    if name == default and not (running and os.environ.get(like.EXEC_VARIABLE)):
         cluster.region_limit = 3
+        if name == MOTO_TOPOLOGY:
+            cluster._listed_regions = FIXTURE_REGIONS
+            config.pluginmanager.register(MotoRegions(cluster), "atoll-moto-regions")
     if not chosen.atoll_keep_credentials:
         credentials.set_default_region(directory, cluster.regions[0])
     config.stash[SUITE] = Suite(cluster, config.stash[NOTICES], chosen)
@@ -101,7 +107,7 @@ def with_ttl_sweep(name, period, directory):
     """Returns the topology to start: a copy of the default one if --atoll-ttl-sweep is given."""
     if period is None:
         return name
-    if name != SUITE_TOPOLOGY:
+    if name not in (SUITE_TOPOLOGY, MOTO_TOPOLOGY):
         raise AtollError(
             f"--atoll-ttl-sweep applies only to the default topology; set ttl-sweep in {name}")
     copy = directory / "suite.yaml"
