@@ -28,7 +28,7 @@ public struct Attempt: Equatable, Sendable {
     /// Identifies what a read of at most one item asked for; nil for any other request.
     var target: UInt64?
     /// Whether it changes nothing; unlike its kind, this tells the two transactions apart.
-    var isRead: Bool
+    public var isRead: Bool
 
     public init(
         start: HistoryTime,
@@ -59,7 +59,7 @@ public struct Attempt: Equatable, Sendable {
 public enum RequestKind: UInt8, CaseIterable, Sendable {
     case getItem, putItem, updateItem, deleteItem, page, transaction, scan
 
-    var isRead: Bool { self == .getItem || self == .page || self == .scan }
+    public var isRead: Bool { self == .getItem || self == .page || self == .scan }
 
     /// As people write it.
     public var name: String {

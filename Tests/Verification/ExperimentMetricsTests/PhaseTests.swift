@@ -40,6 +40,25 @@ import Testing
         #expect(phases.map(\.failed) == [0, 1, 0, 0])
     }
 
+    @Test("retries that reach a healed region are no failback", arguments: [9_000, 12_000])
+    func retries(returnAt: UInt64) throws {
+        var record = Record()
+        record.fault("region-down us-east-1", from: 1_000, until: 5_000)
+        for time in stride(from: UInt64(0), to: 12_000, by: 100) {
+            record.ask(
+                "w\(time)",
+                in: (1_000..<returnAt).contains(time) ? 1 : 0,
+                at: time,
+                after: 2
+            )
+            guard time == 5_000 else { continue }
+            for number in 0..<90 { record.ask("retry\(number)", in: 0, at: 5_010, after: 2) }
+        }
+        let (measures, hasReturned) = (try record.measures(), returnAt < 12_000)
+        #expect(measures.failbackTime == (hasReturned ? Record.ms(9_002) : nil))
+        #expect(measures.phases().contains { $0.name == .failback } == hasReturned)
+    }
+
     @Test("a failover region's latency is known, although it served only during the fault")
     func failoverLatency() throws {
         var record = Record()

@@ -92,7 +92,7 @@ struct ProbePlan: Sendable {
             self.statuses = ranges
         case .rate:
             let number = text.filter { !$0.isWhitespace }
-            guard number.hasSuffix("/s"), let rate = Int(number.dropLast(2)),
+            guard let rate = Int(number.dropLast(number.hasSuffix("/s") ? 2 : 0)),
                 (1...Self.rateMax).contains(rate)
             else { throw invalid("a rate from 1/s to \(Self.rateMax)/s") }
             self.rate = rate

@@ -98,6 +98,8 @@ struct RunStory {
     private var lossCost: String {
         let reading = self.measures.reading(of: Subject(.lost))
         guard reading != .known(0) else { return "no lost writes" }
+        let hasWritten = self.measures.attempts.contains { !$0.kind.isRead }
+        guard hasWritten || reading.value ?? 0 > 0 else { return "no writes (none was sent)" }
         guard let count = reading.value, count > 0 else {
             return "an unknown number of lost writes"
         }

@@ -247,6 +247,9 @@ import UserText
         }
         let groups = Dictionary(grouping: heads, by: \.barrier.request).sorted { $0.key < $1.key }
         if let plan = self.plan.probe {
+            if let port = plan.port, isHeld(port: port) {
+                self.progress.say("port \(port) is already in use; the probe will call that server")
+            }
             try self.startTraffic()
             guard await self.startProbe(plan) else { return }
         }

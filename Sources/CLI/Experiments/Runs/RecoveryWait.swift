@@ -44,7 +44,9 @@ struct RecoveryWait: Sendable {
         guard self.mayFailBack, measures.healedAt != nil else { return nil }
         let reason =
             "waiting up to \(Self.failbackMax / .seconds(1)) s for the clients to fail back"
-        if let time = measures.failbackTime { return now < time + Self.least ? reason : nil }
+        if let time = measures.failbackTime {
+            return now < min(time, self.start + Self.failbackMax) + Self.least ? reason : nil
+        }
         let isServed = measures.attempts.contains {
             $0.answer == .served && $0.end + Self.least > now
         }
