@@ -14,7 +14,9 @@ extension Console {
     func noteDifferences(from emulator: Emulator) {
         self.error(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",
-            hint: "Its order of Scan results and of attributes, its error texts, and its page ends."
+            hint:
+                "The order of Scan results and attributes, the texts and types of errors, where pages "
+                + "end, and the exact members of responses."
         )
     }
 

@@ -76,22 +76,10 @@ import Topology
     private func run(on topology: Topology, like emulator: Emulator?, port: UInt16?)
         async throws(ClusterError) -> Int32
     {
-        if let port, let taken = await PortCheck(on: self.loop).taken([(port, "--port")]).first {
-            throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
-        }
         for number in Inheritance.stopSignals {
             _ = try? self.loop.onSignal(number) { self.handle(signal: number) }
         }
-        let temporary = try await TemporaryCluster(
-            topology,
-            root: try TemporaryCluster.makeRoot("exec", on: self.loop),
-            isImmediate: !self.command.has("--no-immediate"),
-            // A recording would keep further regions from starting.
-            isRecorded: emulator != .moto,
-            like: emulator,
-            extraPort: port,
-            on: self.loop
-        )
+        let temporary = try await self.start(topology, like: emulator, port: port)
         let cluster = temporary.cluster
         try temporary.installStandIn(ports: [cluster.state.gatewayPort, port].compactMap { $0 })
         let keepsCredentials = self.command.has("--keep-credentials")
@@ -108,10 +96,41 @@ import Topology
         let before = await cluster.requestCount()
         let status = await self.runProgram(with: variables.setting(["ATOLL_EXEC": "1"]))
         // A status above 128 means that a signal interrupted the command.
-        if status <= 128, await cluster.isUnused(since: before) { self.console.warnOfNoRequests() }
+        if status <= 128, await cluster.isUnused(since: before) {
+            self.console.warnOfNoRequests()
+        } else if let emulator, (1...128).contains(status) {
+            self.console.noteDifferences(from: emulator)
+        }
         Files.write(Array(await temporary.stop().utf8), to: STDERR_FILENO)
-        if let emulator, (1...128).contains(status) { self.console.noteDifferences(from: emulator) }
         return status
+    }
+
+    private func start(_ topology: Topology, like emulator: Emulator?, port: UInt16?)
+        async throws(ClusterError) -> TemporaryCluster
+    {
+        try await self.checkIsFree(port)
+        do throws(ClusterError) {
+            return try await TemporaryCluster(
+                topology,
+                root: try TemporaryCluster.makeRoot("exec", on: self.loop),
+                isImmediate: !self.command.has("--no-immediate"),
+                // A recording would keep further regions from starting.
+                isRecorded: emulator != .moto,
+                like: emulator,
+                extraPort: port,
+                on: self.loop
+            )
+        } catch {
+            // Another program may have taken the port during the start.
+            try await self.checkIsFree(port)
+            throw error
+        }
+    }
+
+    private func checkIsFree(_ port: UInt16?) async throws(ClusterError) {
+        guard let port, let taken = await PortCheck(on: self.loop).taken([(port, "--port")]).first
+        else { return }
+        throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
     }
 
     /// Returns the exit status as a shell would report it.
