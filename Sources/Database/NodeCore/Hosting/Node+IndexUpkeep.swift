@@ -110,7 +110,12 @@ extension Node {
         let sources = self.catalog.partitions(of: table.id).filter { partition in
             // What an heir has inherited of it may be an ancestor's to send still.
             guard let group = led(partition), !group.kin.awaitsIndexes else { return false }
-            if self.settings.isImmediate, !group.hasCaughtUp(index.id) { return false }
+            // A partition that has never held an item has nothing to catch up on.
+            if self.settings.isImmediate, group.partition.newest != .zero,
+                !group.hasCaughtUp(index.id)
+            {
+                return false
+            }
             return group.partition.indexes.contains { $0.id == index.id && $0.isBackfilled }
         }
         let own = self.catalog.partitions(of: index.id).filter { led($0) != nil }
