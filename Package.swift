@@ -658,9 +658,9 @@ let cli = folder(
         module(
             "Explore",
             [
-                "ClusterCommands", "ClusterFiles", "CommandKit", "ControlAPI", "Emulators",
-                "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON", "Primitives",
-                "RequestFaults", "TemporaryClusters", "Topology", "UserText",
+                "ClusterCommands", "ClusterFiles", "CommandKit", "ControlAPI", "DynamoAPI",
+                "Emulators", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON",
+                "Primitives", "RequestFaults", "TemporaryClusters", "Topology", "UserText",
             ]
         ),
         module(

@@ -29,17 +29,11 @@ table = boto3.resource("dynamodb", endpoint_url="http://localhost:8000").create_
     KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
 table.put_item(Item={"pk": "seed"})
-runs = []
 
 def test_restock():
     assert table.scan(ConsistentRead=True)["Items"] == [{"pk": "seed"}]
     table.delete_item(Key={"pk": "seed"})
     shop.restock(table, 2)
-
-def test_once():
-    table.get_item(Key={"pk": "seed"})
-    runs.append(1)
-    assert len(runs) == 1
 """
 # Writes one item. If that fails, it leaves a child behind and hangs.
 HANGING = """
@@ -126,9 +120,6 @@ def test_a_finding_is_reported_replayed_accepted_and_kept_as_a_test(project):
     }
     assert {name: finding[name] for name in expected} == expected
     assert "qty is 4 instead of 2. The test passed." in finding["what"]
-    assert [(note["class"], note["test"]) for note in report["notes"]] == [
-        ("flaky", "test_shop.py::test_once")
-    ]
     assert "::error file=shop.py,line=3,title=data-loss  test_shop.py%3A%3Atest_restock::" in errors
     results = project.folder / ".atoll" / "findings"
     (failure,) = ElementTree.parse(results / "junit.xml").iter("failure")
@@ -165,7 +156,7 @@ def test_jobs_and_shards_share_the_trials(project):
     whole = project.explore("--jobs", "2", *command, status=0)
     assert {note["class"] for note in whole["notes"]} == {"error-surfaced"}
     parts = [project.explore("--shard", f"{n}/2", *command, status=0) for n in (1, 2)]
-    assert (whole["trials"], [part["trials"] for part in parts]) == (3, [2, 1])
+    assert (whole["trials"], [part["trials"] for part in parts]) == (4, [3, 1])
     effects = [note["effect"] for part in parts for note in part["notes"]]
     assert sorted(effects) == ["error", "lost-response", "throttle"]
 
@@ -191,7 +182,7 @@ def test_an_interrupt_leaves_nothing_behind(project, number):
         report = json.loads(output)
         assert (process.returncode, report["isInterrupted"]) == (2, True)
         assert report["notTried"] == [
-            {"count": 1, "unit": "trial", "reason": "after the interrupt"}
+            {"count": 2, "unit": "trial", "reason": "after the interrupt"}
         ]
     project.wait_until_clean()
 
@@ -220,6 +211,7 @@ def test_an_unusable_baseline_is_inconclusive(project, command, cause):
         ("--effect lost-respons -- true", "Did you mean lost-response?"),
         ("--scope multi-region --effect error -- true", "excludes every --effect"),
         ("--budget soon -- true", "such as 30s or 5m"),
+        ("--fail-on notes -- true", "The classes are data-loss, wrong-result"),
         ("--shard 3/2 -- true", "The first of four is 1/4."),
         ("--accepted missing.txt -- true", "missing.txt"),
         ("--replay shop.py", "shop.py:2:1: invalid JSON"),

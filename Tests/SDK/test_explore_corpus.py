@@ -13,7 +13,7 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
 CORPUS = ROOT / "Tests" / "SDK" / "corpus"
-LOSS, WRONG = "data-loss", "wrong-result"
+LOSS, WRONG, READ_BACK = "data-loss", "wrong-result", "read-back"
 # Both effects show the same bugs, and a finding names the first one that did.
 TWO_REGIONS = "failover or active-active"
 
@@ -24,9 +24,9 @@ SINGLE_REGION = {
     "empty_page": (WRONG, "short-page", "Scan"),
     "first_page": (WRONG, "short-page", "Query"),
     "idempotency_record": (WRONG, "stale-read", "GetItem"),
-    "index_lookup": (WRONG, "stale-index", "Query"),
+    "index_lookup": (READ_BACK, "stale-index", "Query"),
     "job_lock": (WRONG, "lost-response", "PutItem"),
-    "leader_lease": (WRONG, "stale-read", "GetItem"),
+    "leader_lease": (READ_BACK, "stale-read", "GetItem"),
     "list_append": (LOSS, "lost-response", "UpdateItem"),
     "one_time_code": (WRONG, "lost-response", "DeleteItem"),
     "optimistic_lock": (LOSS, "lost-response", "PutItem"),
@@ -55,12 +55,12 @@ SHOP = {
     "add_to_cart": (LOSS, "stale-read", "PutItem"),
     "register": (LOSS, TWO_REGIONS, "PutItem"),
     "buy": (LOSS, TWO_REGIONS, "UpdateItem"),
-    "price": (WRONG, "stale-read", "GetItem"),
-    "orders": (WRONG, "stale-index", "Query"),
+    "price": (READ_BACK, "stale-read", "GetItem"),
+    "orders": (READ_BACK, "stale-index", "Query"),
 }
 # Without pytest, a finding has a table but no call site.
 COMMANDS = {
-    "go_revocation": (WRONG, "stale-read", "GetItem", "revoked"),
+    "go_revocation": (READ_BACK, "stale-read", "GetItem", "revoked"),
     "go_usage": (LOSS, "lost-response", "UpdateItem", "usage"),
     "sh_deploy_lock": (WRONG, "lost-response", "PutItem", "deploys"),
     "sh_export": (WRONG, "short-page", "Scan", "hosts"),
@@ -82,7 +82,7 @@ def explore(tmp_path_factory):
         folder = tmp_path_factory.mktemp("explore")
         done = subprocess.run(
             [BINARY, "explore", "--json", "--timeout", "3m", "--output", folder, *options.split()]
-            + ["--", *command],
+            + ["--fail-on", READ_BACK, "--", *command],
             cwd=CORPUS,
             env={**os.environ, "ATOLL_DIR": str(folder)},
             capture_output=True,
@@ -155,7 +155,7 @@ def test_a_single_region_bug_is_found(explore, case):
 
 def test_a_misread_error_is_only_a_note(explore):
     """Returning the wrong error looks the same as returning the right one."""
-    _, report = explore("--scope single-region", *pytest_of("bug", *ALL_SINGLE_REGION))
+    _, report = explore("--effect transaction-conflict", *pytest_of("bug", "canceled_transfer"))
     site = marked_sites("canceled_transfer")
     notes = [kind_of(note) for note in report["notes"] if (note["file"], note["line"]) in site]
     assert notes == [("error-surfaced", "transaction-conflict", "TransactWriteItems")]

@@ -298,6 +298,23 @@ def test_a_seed_repeats_its_share(cluster, items):
     assert 0 < len(first) < 16 and failures() == first
 
 
+@pytest.mark.parametrize(
+    ("operation", "error"),
+    [
+        ("PutItem", "ItemCollectionSizeLimitExceeded"),
+        ("PutItem", "ReplicatedWriteConflict"),
+        ("ListTables", "ProvisionedThroughputExceeded"),
+        ("ListTables", "LimitExceeded"),
+    ],
+)
+def test_an_error_that_dynamodb_cannot_return_is_skipped(cluster, items, operation, error):
+    line = f"request --effect error --operation {operation} --error {error}"
+    with cluster.aim(line, hits=0) as counters:
+        items.put()
+        items.db.list_tables()
+        assert error in counters()["skipReason"]
+
+
 def test_a_throttle_has_the_reason_of_the_billing_mode(cluster, items):
     provisioned = cluster.new_table(
         BillingMode="PROVISIONED",

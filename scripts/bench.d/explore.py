@@ -19,6 +19,7 @@ from figures import Targets, median, table, text
 
 HOME = pathlib.Path(__file__).resolve().parents[2]
 PYTEST = [str(HOME / ".venv" / "bin" / "python"), "-B", "-m", "pytest", "shop", "-k", "bug"]
+OPTIONS = ["--scope", "all", "--fail-on", "read-back"]
 TEST_COUNT = 6
 
 
@@ -26,7 +27,7 @@ def explore(binary: pathlib.Path) -> dict[str, float]:
     with tempfile.TemporaryDirectory(prefix="atoll-bench-") as folder:
         start = time.monotonic()
         done = subprocess.run(
-            [str(binary), "explore", "--json", "--output", folder, "--", *PYTEST],
+            [str(binary), "explore", "--json", *OPTIONS, "--output", folder, "--", *PYTEST],
             cwd=HOME / "Tests" / "SDK" / "corpus",
             env={**os.environ, "ATOLL_DIR": folder},
             capture_output=True,

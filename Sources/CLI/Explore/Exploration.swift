@@ -1,32 +1,40 @@
 import CommandKit
 import EventLoop
 import Glibc
-import RequestFaults
 import UserText
 
-/// One exploration: baselines, then trials, with each finding confirmed and shrunk.
+/// One exploration: it alternates between first runs of tests and the trials that those allow.
 @MainLoop final class Exploration {
-    private static let replayCount = 3
-    private static let pairsPerTestMax = 200
-    private static let failingTestsMax = 5
+    private static let pairsPerTestMax = 50
+    /// The time by which trials may get ahead of first runs.
+    private static let overdraft: Int64 = 8_000_000_000
+    private static let saveInterval: UInt64 = 5_000_000_000
 
     private let options: ExploreOptions
+    /// The folder for replay files and logs.
+    private let folder: String
     private let loop: EventLoop
-    private let progress: ProgressBar
+    private let bar: ProgressBar
     private let start: UInt64
     private var jobs: [Job] = []
-    /// By test; the whole command's has an empty name.
-    private var baselines: [String: Baseline] = [:]
+    private var plan: SuitePlan
+    private var progressFile: ProgressFile?
+    private var savedAt: UInt64
+    /// The time spent on first runs minus that spent on trials, which stays near zero.
+    private var timeBalance: Int64 = 0
+    private var busyJobCount = 0
     private var cleanTrials: [Trial] = []
-    /// The groups that a job has begun to confirm.
-    private var suspects: Set<String> = []
+    /// The pairs that are left; nil until the single faults have been tried.
+    private var pairs: ArraySlice<Trial>?
     private var failure: ClusterError?
     private var report: Report
 
-    init(_ options: ExploreOptions, on loop: EventLoop) {
-        (self.options, self.loop, self.start) = (options, loop, loop.now)
-        self.progress = ProgressBar(on: loop)
-        self.report = Report(options)
+    init(_ options: ExploreOptions, folder: String, on loop: EventLoop) {
+        (self.options, self.folder, self.loop) = (options, folder, loop)
+        (self.start, self.savedAt) = (loop.now, loop.now)
+        (self.bar, self.report, self.plan) = (
+            ProgressBar(on: loop), Report(options), SuitePlan(options)
+        )
     }
 
     /// Explores the command, or repeats one finding.
@@ -38,21 +46,22 @@ import UserText
             }
         }
         do throws(ClusterError) {
-            self.progress.begin("starting", total: 0)
-            while self.jobs.count < (finding == nil ? self.options.jobs : 1),
-                !self.report.isInterrupted
-            {
+            if finding == nil { self.progressFile = ProgressFile(in: self.folder, self.options) }
+            while self.jobs.count < (finding == nil ? self.options.jobs : 1) {
                 self.jobs.append(try await Job(self.options, on: self.loop))
+                if self.report.isInterrupted { throw ClusterError("interrupted", hint: "") }
             }
-            if !self.report.isInterrupted { try await self.takeBaselines(only: finding) }
+            try await self.discover()
             if let finding { try await self.replay(finding) } else { try await self.explore() }
         } catch {
             if !self.report.isInterrupted { self.report.problem = .init(error) }
         }
-        self.progress.end()
-        var tolerated: [String] = []
-        _ = await MainLoop.map(self.jobs) { tolerated.append(await $0.stop()) }
+        self.bar.end()
+        var tolerated: Set<String> = []
+        _ = await MainLoop.map(self.jobs) { _ = tolerated.insert(await $0.stop()) }
         Files.write(Array(tolerated.joined().utf8), to: STDERR_FILENO)
+        (self.report.tests, self.report.requests) = (self.plan.testCount, self.plan.requestCount)
+        self.report.runs = self.jobs.map(\.trialRunCount).reduce(0, +)
         self.report.finish(seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000)
         return self.report
     }
@@ -62,124 +71,155 @@ import UserText
             || self.options.budget.map { self.loop.now - self.start > $0 } ?? false
     }
 
-    /// Shares work among the jobs until time runs out, and returns how many elements were left.
-    private func distribute<Element: Sendable>(
-        _ elements: [Element],
-        as title: String,
-        _ work: @escaping @MainLoop (Element, Job) async throws(ClusterError) -> Void
-    ) async throws(ClusterError) -> Int {
-        var (queue, left) = (elements[...], elements.count)
-        self.progress.begin(title, total: elements.count)
+    private func explore() async throws(ClusterError) {
+        if self.options.resumes, let saved = self.progressFile?.load() {
+            self.plan.resume(from: saved)
+            for finding in saved.findings {
+                self.report.add(finding, accepting: self.options.accepted)
+            }
+        }
         _ = await MainLoop.map(self.jobs) { job in
-            while !self.isOver, let element = queue.popFirst() {
-                do throws(ClusterError) {
-                    try await work(element, job)
-                    left -= 1
-                } catch {
+            while !self.isOver {
+                self.busyJobCount += 1
+                var hasWorked = true
+                do throws(ClusterError) { hasWorked = try await self.work(on: job) } catch {
                     self.failure = self.failure ?? error
                 }
-                self.progress.advance(findings: self.report.findings.count)
+                self.busyJobCount -= 1
+                self.noteProgress()
+                if hasWorked { continue }
+                // Another job's run may still add trials.
+                guard self.busyJobCount > 0 else { return }
+                await self.loop.sleep(milliseconds: 20)
             }
         }
-        if let failure = self.failure, !self.report.isInterrupted { throw failure }
-        return left
+        let reason =
+            self.report.isInterrupted
+            ? "after the interrupt" : self.failure == nil ? "beyond the budget" : "after the error"
+        self.plan.summarize(into: &self.report, reasonToStop: reason)
+        let pairsReason =
+            self.options.budget == nil ? "(they use what is left of --budget)" : reason
+        self.report.skip((self.pairs ?? self.allPairs).count, "pair", "of faults \(pairsReason)")
+        if self.isOver, self.report.coverage?.isComplete == false {
+            self.report.canResume = self.save()
+        } else {
+            self.progressFile?.remove()
+        }
+        if let failure = self.failure { throw failure }
+        if !self.isOver || self.report.coverage?.isComplete == true {
+            try self.plan.checkHasRequests(notes: self.report.notes)
+        }
     }
 
-    // MARK: Baselines
+    /// Does the most useful next step; returns false if there is none.
+    private func work(on job: Job) async throws(ClusterError) -> Bool {
+        let (start, hasTests) = (self.loop.now, self.plan.hasUnseenTests)
+        if !hasTests, self.busyJobCount == 1 { self.plan.finishDiscovery() }
+        let required = self.plan.schedule.nextRequired(
+            after: job.latestTrialTest,
+            mayChangeTest: !hasTests || self.timeBalance >= 0,
+            // A slow test waits, because a cheaper one may reach the same call sites.
+            costMax: hasTests ? UInt64(max(0, self.timeBalance + Self.overdraft) / 5) : .max
+        )
+        if required == nil, let test = self.plan.nextUnseenTest() {
+            self.record(try await job.firstRun(of: test), of: test)
+            self.timeBalance += Int64(self.loop.now - start)
+        } else if let candidate = required
+            ?? self.plan.schedule.nextRepeat(after: job.latestTrialTest)
+        {
+            let result = try await self.attempt(candidate.trial, at: candidate.goal.site, on: job)
+            self.plan.schedule.finish(candidate, result)
+            self.timeBalance -= Int64(self.loop.now - start)
+        } else {
+            if self.options.budget != nil, self.busyJobCount == 1 {
+                self.pairs = self.pairs ?? self.allPairs
+            }
+            guard let pair = self.pairs?.popFirst() else { return false }
+            _ = try await self.attempt(pair, on: job)
+        }
+        return true
+    }
 
-    private func takeBaselines(only finding: Finding?) async throws(ClusterError) {
-        self.progress.begin("baseline", total: 0)
+    private var allPairs: ArraySlice<Trial> {
+        Schedule.pairs(
+            of: self.cleanTrials,
+            perTest: Self.pairsPerTestMax,
+            seed: self.options.seed
+        )[...]
+    }
+
+    private func noteProgress() {
+        self.bar.status = { [unowned self] in
+            let covered = self.plan.schedule.covered.count
+            return .init(
+                done: covered,
+                total: covered + self.plan.schedule.open.count,
+                testsLeft: self.plan.unseenTestCount,
+                trials: self.report.trials
+            )
+        }
+        if self.loop.now - self.savedAt > Self.saveInterval { self.save() }
+    }
+
+    @discardableResult private func save() -> Bool {
+        self.savedAt = self.loop.now
+        var progress = self.plan.progress
+        progress.findings = self.report.findings + self.report.accepted + self.report.notes
+        return self.progressFile?.save(progress) ?? false
+    }
+
+    // MARK: Runs without faults
+
+    private func discover() async throws(ClusterError) {
         switch try await self.jobs[0].discover() {
         case .command(let first):
-            try self.check(first, of: "the command", output: self.jobs[0].output)
-            let second = try await self.jobs[0].run(nil, timeout: self.options.baselineTimeout)
-            if second.hasFailed { self.report.add(Finding(flaky: nil, "It passed only once.")) }
-            try self.check(second, of: "the second run of the command", output: self.jobs[0].output)
-            self.baselines[""] = Baseline(first, second)
-            if !self.options.isWholeCommand,
+            try self.check(first, of: "the command")
+            self.record(first, of: nil)
+            guard !self.options.isWholeCommand,
                 self.options.command.contains(where: { $0.hasSuffix("pytest") })
-            {
-                self.report.skip(
-                    1,
-                    "command",
-                    "test by test, because pytest did not load Atoll's plugin"
-                )
-            }
-        case .tests(let all, let unsupported):
-            self.report.isPytest = true
-            self.report.skip(unsupported.count, "test", "that use the atoll fixture")
-            let tests =
-                finding.map { one in all.filter { $0 == one.test } } ?? self.options.share(of: all)
-            var failures: [String] = []
-            let left = try await self.distribute(tests, as: "baseline") {
-                test,
-                job throws(ClusterError) in
-                guard failures.count < Self.failingTestsMax,
-                    let message = try await self.takeBaseline(of: test, among: all, on: job)
-                else { return }
-                failures.append(Escape.terminal("\(test): \(message)", max: 300))
-            }
-            self.report.skip(left, "test", self.reasonToStop)
-            guard failures.isEmpty else {
-                throw ClusterError(
-                    (["tests fail without any fault"] + failures).joined(separator: "\n  "),
-                    hint: "Fix them, or leave them out with pytest's --deselect."
-                )
-            }
-        }
-        let runs = self.baselines.values.map(\.first)
-        (self.report.tests, self.report.requests) = (
-            runs.count, runs.map(\.exchanges.count).reduce(0, +)
-        )
-        self.report.skip(
-            runs.count(where: \.isTruncated),
-            "test",
-            "past 5,000 requests or 32 MB, from there on"
-        )
-    }
-
-    /// Returns the test's failure if it does not pass, either alone or after those of its file.
-    private func takeBaseline(of test: String, among all: [String], on job: Job)
-        async
-        throws(ClusterError) -> String?
-    {
-        let timeout = self.options.baselineTimeout
-        let first = try await job.run(test, timeout: timeout)
-        if let message = Self.failure(of: first) {
-            let file = test.prefix { $0 != ":" } + "::"
-            let earlier = all.prefix { $0 != test }.filter { $0.hasPrefix(file) }
-            job.needsRestart = true
-            guard !earlier.isEmpty,
-                try await !job.run(test, after: earlier, timeout: timeout).hasFailed
-            else { return message }
-            self.report.add(
-                Finding(flaky: test, "It passes only after other tests, so it was not explored.")
+            else { return }
+            self.report.skip(
+                1,
+                "command",
+                "test by test, because pytest did not load Atoll's plugin"
             )
-            return nil
+        case .tests(let collection):
+            self.report.isPytest = true
+            self.plan.add(collection)
         }
-        guard first.outcome == .passed, !first.exchanges.isEmpty else { return nil }
-        let second = try await job.run(test, timeout: timeout)
-        if let message = Self.failure(of: second) {
-            let what = "It failed when it ran again, so it was not explored: \(message)"
-            self.report.add(Finding(flaky: test, Escape.terminal(what, max: 260)))
-        } else {
-            self.baselines[test] = Baseline(first, second)
-        }
-        return nil
     }
 
-    private static func failure(of run: Run) -> String? {
-        if let obstacle = run.obstacle { return obstacle }
-        guard case .failed(let failure) = run.outcome else {
-            return run.outcome == .hung ? "it did not end" : nil
-        }
-        return failure.message
+    private func record(_ first: Run, of test: String?) {
+        self.progressFile?.watchFiles(of: first)
+        self.plan.add(first, of: test)
+        guard let problem = first.problem else { return }
+        self.publish(Finding(.failingTest, of: test, problem), log: first.log)
     }
 
-    private func check(_ run: Run, of name: String, output: [String]) throws(ClusterError) {
-        guard Self.failure(of: run) != nil else { return }
+    /// Runs a test a second time before its first trial; returns nil if it cannot be repeated.
+    private func runner(for test: String?, on job: Job) async throws(ClusterError) -> TrialRunner? {
+        job.latestTrialTest = test
+        if self.plan.baselines[test] == nil, let first = self.plan.firstRuns[test] {
+            let second = try await job.secondRun(of: test, first: first, level: self.plan.level)
+            self.plan.add(second: second, of: test)
+            if let problem = second.problem {
+                self.publish(
+                    Finding(.flaky, of: test, "It passed only once: \(problem)"),
+                    log: second.log
+                )
+                if test == nil { try self.check(second, of: "the second run of the command") }
+            }
+        }
+        return self.plan.baselines[test].map {
+            TrialRunner(job: job, baseline: $0, options: self.options, level: self.plan.level)
+        }
+    }
+
+    private func check(_ run: Run, of name: String) throws(ClusterError) {
+        guard run.problem != nil else { return }
         let cause =
-            run.obstacle.map { [$0] } ?? (run.outcome == .hung ? ["It did not end."] : output)
+            run.obstacle.map { [$0] }
+            ?? (run.outcome == .hung ? ["It did not end."] : run.log.lastLines(20))
         throw ClusterError(
             (["\(name) fails without any fault"] + cause).joined(separator: "\n  "),
             hint:
@@ -187,184 +227,82 @@ import UserText
         )
     }
 
-    private var reasonToStop: String {
-        self.report.isInterrupted ? "after the interrupt" : "beyond the budget"
-    }
-
     // MARK: Trials
 
-    private func explore() async throws(ClusterError) {
-        guard self.report.requests > 0 else {
-            guard !self.isOver else {
-                throw ClusterError("the budget ended before any trial", hint: "Raise --budget.")
-            }
-            throw ClusterError(
-                self.report.notes.isEmpty
-                    ? "the command sent no request on items to the cluster"
-                    : "no test that uses DynamoDB can be repeated",
-                hint: self.report.notes.isEmpty
-                    ? "Its client must use AWS_ENDPOINT_URL_DYNAMODB, or a local port that you "
-                        + "pass with --port."
-                    : "Start a new process for each trial: --whole-command"
-            )
-        }
-        // Only a transaction can cause a conflict.
-        let mayConflict =
-            self.options.isExplicit
-            || self.baselines.values.contains {
-                $0.first.exchanges.contains(where: \.request.isTransaction)
-            }
-        var planner = Planner(
-            effects: self.options.effects.filter {
-                mayConflict || $0 != .request(.transactionConflict)
-            },
-            isExplicit: self.options.isExplicit,
-            includesTestCode: self.options.includesTestCode,
-            seed: self.options.seed
-        )
-        for (test, baseline) in self.baselines.sorted(by: { $0.key < $1.key }) {
-            planner.add(test: self.report.isPytest ? test : nil, baseline)
-        }
-        self.report.skip(
-            planner.testCodeRequests,
-            "request",
-            "of fixtures and test code (see --include-test-code)"
-        )
-        self.report.skip(planner.unstableRequests, "request", "that only one of two runs sent")
-        self.report.skip(
-            planner.duplicateTrials,
-            "trial",
-            "that would repeat others at the same call site"
-        )
-        self.report.skip(
-            planner.overtakableWrites,
-            "write",
-            "arriving after the next write to the item (see --effect late-write)"
-        )
-        let trials = self.report.isPytest ? planner.trials : self.options.share(of: planner.trials)
-        let left = try await self.distribute(trials, as: "trials", self.attempt)
-        self.report.skip(left, "trial", self.reasonToStop)
-        self.report.trialsLeft = left
-        let pairs = planner.pairs(of: self.cleanTrials, perTest: Self.pairsPerTestMax)
-        guard self.options.budget != nil else {
-            return self.report.skip(
-                pairs.count,
-                "pair",
-                "of faults (they use what is left of --budget)"
-            )
-        }
-        let pairsLeft = try await self.distribute(pairs, as: "pairs", self.attempt)
-        self.report.skip(pairsLeft, "pair", "of faults \(self.reasonToStop)")
-    }
-
-    /// Runs a trial; the finding is nil if the program has coped, or if no fault took place.
-    private func judge(_ trial: Trial, on job: Job, isControlRun: Bool = false)
-        async
-        throws(ClusterError) -> (run: Run, finding: Finding?)
+    /// `site` is the call site that the fault is meant for.
+    private func attempt(_ trial: Trial, at site: String? = nil, on job: Job)
+        async throws(ClusterError) -> Schedule.Result
     {
-        guard let baseline = self.baselines[trial.test ?? ""] else {
-            preconditionFailure("a trial has no baseline")
+        guard let runner = try await self.runner(for: trial.test, on: job) else {
+            return .missed(reason: SuitePlan.flakyReason)
         }
-        let settings = Interceptor.Settings(
-            injections: trial.injections,
-            isControlRun: isControlRun
-        )
-        let run = try await job.run(
-            trial.test,
-            settings,
-            timeout: self.options.timeout(for: baseline)
-        )
-        self.report.runs += 1
-        let verdict =
-            run.obstacle == nil ? Judge(baseline: baseline, run: run).verdict(on: trial) : nil
-        return (run, verdict.map { Finding($0, of: trial, baseline) })
-    }
-
-    private func attempt(_ trial: Trial, on job: Job) async throws(ClusterError) {
-        var (run, finding) = try await self.judge(trial, on: job)
-        if run.hasFailed, run.hits.isEmpty, run.obstacle == nil {
-            // An earlier trial may have left the process in a bad state.
-            job.needsRestart = true
-            (run, finding) = try await self.judge(trial, on: job)
-        }
+        let (run, finding) = try await runner.attempt(trial)
         if let obstacle = run.obstacle {
-            return self.report.skip(1, "trial", "because a table cannot be global: \(obstacle)")
+            let reason = "because a table cannot be global: \(obstacle)"
+            self.report.skip(1, "trial", reason)
+            return self.options.assumesGlobalTables ? .missed(reason: reason) : .impossible
         }
+        let (injection, usual) = (trial.injections[0], runner.baseline.first)
+        let target = run.index(of: injection.target).map { run.exchanges[$0] }
+        // Without call sites, the place has a key pattern, which generated keys can change.
+        let isOnTarget = target.map { $0.site == nil || $0.place == site } ?? false
+        let strayed = Schedule.Result.missed(reason: "because reruns send other requests")
         guard !run.hits.isEmpty else {
-            return self.report.skip(1, "trial", "whose fault could not take place")
+            self.report.skip(1, "trial", "whose fault could not take place")
+            let usualError = usual.index(of: injection.target).flatMap { usual.exchanges[$0].error }
+            return isOnTarget && target?.error == usualError && injection.heldFrom == nil
+                ? .impossible : strayed
         }
+        let result =
+            run.isTruncated
+            ? .missed(reason: SuitePlan.truncationReason) : isOnTarget ? .covered : strayed
         self.report.trials += 1
-        guard let finding else {
+        if run.isFork { self.report.forkedTrials += 1 }
+        guard var finding else {
             if trial.injections.count == 1 { self.cleanTrials.append(trial) }
-            return
+            return result
         }
-        guard finding.class.isFinding, self.suspects.insert(finding.group).inserted else {
-            // Another job that confirms this group adds it.
-            return self.report.add(finding, onlyIfKnown: finding.class.isFinding)
+        if self.report.fails(finding), !self.report.has(finding, accepting: self.options.accepted) {
+            finding = try await runner.confirm(finding, trial, isHang: run.outcome == .hung)
         }
-        if try await !self.confirm(finding, trial, on: job) { self.suspects.remove(finding.group) }
+        self.publish(finding, log: run.log)
+        return finding.class == .flaky ? .missed(reason: SuitePlan.flakyReason) : result
     }
 
-    /// Reports a finding if the test passes without the faults, and every replay shows it again.
-    private func confirm(_ finding: Finding, _ trial: Trial, on job: Job) async throws(ClusterError)
-        -> Bool
-    {
-        var control = try await self.judge(trial, on: job, isControlRun: true).run
-        if control.hasFailed {
-            job.needsRestart = true
-            control = try await self.judge(trial, on: job, isControlRun: true).run
+    /// Adds a finding or note to the report; a new one gets its files, and a finding is printed.
+    private func publish(_ finding: Finding, log: String) {
+        let accepted = self.options.accepted
+        guard !self.report.has(finding, accepting: accepted) else {
+            return self.report.add(finding, accepting: accepted)
         }
-        var count = 0
-        while !control.hasFailed, count < Self.replayCount,
-            try await self.judge(trial, on: job).finding?.group == finding.group
-        {
-            count += 1
+        var finding = finding
+        do throws(FileError) {
+            try FindingFiles.write(&finding, log: log, self.options, in: self.folder)
+        } catch {
+            self.failure = ClusterError(error)
         }
-        guard count == Self.replayCount else {
-            var note = finding
-            (note.class, note.why, note.fix) = (.flaky, nil, nil)
-            note.fingerprint = "flaky " + finding.fingerprint
-            note.what +=
-                control.hasFailed
-                ? " It also fails without the fault." : " A replay did not repeat this."
-            self.report.add(note)
-            return false
-        }
-        for injection in trial.injections where trial.injections.count > 1 {
-            let smaller = Trial(test: trial.test, injections: [injection])
-            guard let same = try await self.judge(smaller, on: job).finding,
-                same.group == finding.group
-            else { continue }
-            self.report.add(same)
-            return true
-        }
-        self.report.add(finding)
-        return true
+        self.report.add(finding, accepting: accepted)
+        guard self.report.fails(finding), !finding.isAccepted(by: accepted),
+            self.progressFile != nil
+        else { return }
+        self.bar.print("found  \(finding.class.rawValue)  \(finding.location)")
     }
 
     private func replay(_ finding: Finding) async throws(ClusterError) {
-        guard !self.report.isInterrupted else { return }
-        let hint = "Explore it again: atoll explore -- \(self.options.command.shellLine)"
-        guard var trial = finding.trial, let baseline = self.baselines[finding.test ?? ""] else {
+        let (job, hint) = (
+            self.jobs[0], "Explore it again: atoll explore -- \(self.options.command.shellLine)"
+        )
+        if let test = finding.test, self.report.isPytest {
+            self.record(try await job.firstRun(of: test), of: test)
+        }
+        self.plan.finishDiscovery()
+        guard let trial = finding.trial,
+            let runner = try await self.runner(for: finding.test, on: job)
+        else {
             throw ClusterError("the finding's test is gone, or cannot be repeated", hint: hint)
         }
-        // A fix may have changed the expressions of a request.
-        func current(_ id: RequestID) -> RequestID {
-            let alike = baseline.first.exchanges.map(\.id).filter {
-                $0.operation == id.operation && $0.occurrence == id.occurrence
-            }
-            return alike.count == 1 ? alike[0] : id
-        }
-        for index in trial.injections.indices {
-            trial.injections[index].target = current(trial.injections[index].target)
-            trial.injections[index].heldFrom = trial.injections[index].heldFrom.map(current)
-        }
-        let (run, result) = try await self.judge(trial, on: self.jobs[0])
-        if let obstacle = run.obstacle { throw ClusterError(obstacle, hint: "") }
-        guard run.hits.count == trial.injections.count else {
-            throw ClusterError("the fault no longer applies to any request of the test", hint: hint)
-        }
+        let (run, result) = try await runner.replay(trial, hint: hint)
         self.report.trials = 1
-        if let result { self.report.add(result) }
+        if let result { self.publish(result, log: run.log) }
     }
 }

@@ -14,13 +14,16 @@ public enum ExploreCommand {
             -- COMMAND …: the tests, in any language; pytest reruns single tests
             --scope SCOPE: single-region, multi-region or all (default)
             --effect EFFECT: try only this effect, such as lost-response; may be repeated
+            --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
             --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
             --include-test-code: also aim at the requests of fixtures and test functions
             --whole-command: start pytest again for each trial
             --like EMULATOR: explore a suite that was written for moto or dynamodb-local
             --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
             --budget DURATION: start no trial after this time, and use what is left for pairs
-            --timeout DURATION: end a trial as hung (default: 5s plus three times its baseline)
+            --timeout DURATION: end a trial as hung (default: 65s plus three times its baseline)
+            --no-resume: start over instead of continuing an unfinished exploration
+            --no-fork: run the setup of a pytest test again for each trial
             --jobs N: run N trials at once, each on its own cluster (default 1)
             --shard I/N: explore only the Ith of N parts
             --seed N: vary the order of the trials (default 1)
@@ -33,9 +36,9 @@ public enum ExploreCommand {
             $ atoll explore -- pytest tests/ # every effect at every call site
             $ atoll explore --scope single-region --budget 5m -- go test -count=1 ./... # in CI
             $ atoll explore --replay .atoll/findings/3fa2c1d0.json --emit-test # keep it as a test
-            = PASS: no new findings
+            = PASS: every call site got every effect that applies, and there is no new finding
             = FAIL: a fault lost data or caused a wrong result
-            = INCONCLUSIVE: the tests fail without a fault, or send no request
+            = INCONCLUSIVE: some call sites or effects were not tried
             """
     )
 
@@ -47,6 +50,10 @@ public enum ExploreCommand {
             if !command.has("--consistency") { options.isStrong = replay.isStrong }
             if options.port == 0 { options.port = replay.port }
             options.emulator = options.emulator ?? replay.like.flatMap(Emulator.init)
+            options.assumesGlobalTables = replay.finding.class != .lossIfGlobal
+            if !command.has("--fail-on") {
+                options.failingClasses = replay.failOn ?? options.failingClasses
+            }
             options.includesTestCode = replay.includesTestCode
             options.isWholeCommand = replay.finding.test == nil
         }
@@ -54,7 +61,7 @@ public enum ExploreCommand {
         let acceptedPath = command.value("--accepted") ?? FindingFiles.defaultAccepted
         let mustExist = command.has("--accepted") && !command.has("--accept")
         let readsAccepted = replay == nil && (mustExist || Files.exists(acceptedPath))
-        var accepted = readsAccepted ? try FindingFiles.accepted(in: acceptedPath) : []
+        options.accepted = readsAccepted ? try FindingFiles.accepted(in: acceptedPath) : []
         let folder = command.value("--output") ?? self.defaultFolder
         do throws(FileError) {
             try Files.createDirectory(folder)
@@ -62,19 +69,17 @@ public enum ExploreCommand {
             throw UsageError(error.description, hint: "Choose another folder: --output FOLDER")
         }
         var report = try MainLoop.run { [options] loop in
-            await Exploration(options, on: loop).run(replaying: replay?.finding)
+            await Exploration(options, folder: folder, on: loop).run(replaying: replay?.finding)
         }
         var (page, tests) = (String?.none, [String]())
         do throws(FileError) {
-            try FindingFiles.writeReplays(of: &report, options, in: folder)
-            report.accept(accepted)
             if command.has("--emit-test") {
                 tests = try FindingFiles.writeTests(for: report.findings, options, in: ".")
             }
             if command.has("--accept"), !report.findings.isEmpty {
                 try FindingFiles.accept(report.findings, in: acceptedPath)
-                accepted.formUnion(report.findings.map(\.fingerprint))
-                report.accept(accepted)
+                (report.accepted, report.findings) = (report.accepted + report.findings, [])
+                report.decide()
             }
             if replay == nil {
                 try Files.write(Array(report.junit.utf8), to: folder + "/junit.xml")
@@ -84,7 +89,7 @@ public enum ExploreCommand {
         } catch {
             console.error(error.description)
             report.problem = report.problem ?? .init(ClusterError(error))
-            report.accept(accepted)
+            report.decide()
         }
         self.print(report, page: page, tests: tests, command, console)
         return report.exitCode

@@ -1,6 +1,7 @@
 import ClusterFiles
 import CommandKit
 import Emulators
+import JSON
 import Topology
 import UserText
 
@@ -9,9 +10,16 @@ struct ExploreOptions: Sendable {
     private static let jobsMax = 64
 
     var command: [String]
-    private(set) var effects = Effect.all
+    private(set) var effects = Effect.allCases
     /// Whether the user has named the effects.
     private(set) var isExplicit = false
+    /// Whether the user has asked for multi-region findings on tables without replicas.
+    var assumesGlobalTables = false
+    var failingClasses = FindingClass.allCases.filter(\.isDamage)
+    /// The fingerprints of the findings that do not fail the run.
+    var accepted: Set<String> = []
+    let resumes: Bool
+    let forks: Bool
     var isStrong: Bool
     var isWholeCommand: Bool
     var includesTestCode: Bool
@@ -26,11 +34,13 @@ struct ExploreOptions: Sendable {
 
     init(_ parsed: ParsedCommand) throws(UsageError) {
         self.command = parsed.program
+        (self.resumes, self.forks) = (!parsed.has("--no-resume"), !parsed.has("--no-fork"))
         self.isWholeCommand = parsed.has("--whole-command")
         self.includesTestCode = parsed.has("--include-test-code")
         self.isStrong =
             try parsed.choice("--consistency", among: ["eventual", "strong"]) == "strong"
         try self.chooseEffects(parsed)
+        try self.chooseFailingClasses(parsed)
         self.budget = try parsed.duration("--budget")
         self.timeout = try parsed.duration("--timeout")
         self.jobs = Int(try parsed.number("--jobs", in: 1...UInt64(Self.jobsMax)) ?? 1)
@@ -52,11 +62,20 @@ struct ExploreOptions: Sendable {
     }
 
     /// A baseline's length is unknown, so it gets much more time than a trial.
-    var baselineTimeout: UInt64 { max(self.timeout ?? 0, 600_000_000_000) }
+    var baselineTimeout: Job.Timeout { .init(usual: max(self.timeout ?? 0, 600_000_000_000)) }
 
-    func timeout(for baseline: Baseline) -> UInt64 {
-        self.timeout ?? 5_000_000_000 + 3
-            * max(baseline.first.nanoseconds, baseline.second.nanoseconds)
+    /// One hanging test must not use up the budget.
+    var firstRunTimeout: Job.Timeout {
+        let share = max(self.timeout ?? 0, 30_000_000_000, (self.budget ?? .max) / 4)
+        return .init(usual: min(share, self.baselineTimeout.usual))
+    }
+
+    func timeout(for baseline: Baseline, allowsSlowRecovery: Bool) -> Job.Timeout {
+        if let timeout = self.timeout { return .init(usual: timeout) }
+        return .init(
+            usual: 5_000_000_000 + 3 * max(baseline.first.nanoseconds, baseline.second.nanoseconds),
+            grace: allowsSlowRecovery ? 60_000_000_000 : 0
+        )
     }
 
     func share<Element>(of elements: [Element]) -> [Element] {
@@ -65,11 +84,23 @@ struct ExploreOptions: Sendable {
         )
     }
 
+    private mutating func chooseFailingClasses(_ parsed: ParsedCommand) throws(UsageError) {
+        for name in parsed.values("--fail-on").flatMap({ $0.split(separator: ",") }) {
+            guard let kind = FindingClass(rawValue: String(name)) else {
+                throw UsageError(
+                    "--fail-on \(Escape.terminal(name)) is not a class",
+                    hint: "The classes are \(FindingClass.names.joined(separator: ", "))."
+                )
+            }
+            if !self.failingClasses.contains(kind) { self.failingClasses.append(kind) }
+        }
+    }
+
     private mutating func chooseEffects(_ parsed: ParsedCommand) throws(UsageError) {
         let scope =
             try parsed.choice("--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
         let names = parsed.values("--effect").flatMap { $0.split(separator: ",").map(String.init) }
-        let known = Effect.all.map(\.name)
+        let known = Effect.allCases.map(\.name)
         if let unknown = names.first(where: { !known.contains($0) }) {
             throw UsageError(
                 "unknown effect \(Escape.terminal(unknown))",
@@ -78,7 +109,9 @@ struct ExploreOptions: Sendable {
             )
         }
         self.isExplicit = !names.isEmpty
-        self.effects = Effect.all.filter {
+        self.assumesGlobalTables =
+            self.isExplicit || parsed.has("--scope") || parsed.has("--consistency")
+        self.effects = Effect.allCases.filter {
             (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
                 && (names.isEmpty || names.contains($0.name))
         }

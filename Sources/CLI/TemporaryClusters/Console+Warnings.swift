@@ -15,8 +15,8 @@ extension Console {
         self.error(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",
             hint:
-                "The order of Scan results and attributes, the texts and types of errors, where pages "
-                + "end, and the exact members of responses."
+                "The order of Scan results and attributes, the texts and types of errors, "
+                + "where pages end, and the exact members of responses."
         )
     }
 

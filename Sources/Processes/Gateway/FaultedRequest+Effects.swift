@@ -9,7 +9,7 @@ import RequestFaults
 extension FaultedRequest {
     func apply(_ claim: Claim) {
         switch claim.rule.effect {
-        case .error: self.fail(claim)
+        case .error: self.failIfPossible(claim)
         case .expiredIterator: self.reject(claim, with: RequestSummary.expiredIterator)
         case .staleRead, .staleIndex: self.readStale(claim)
         case .shortPage: self.shortenPage(claim)
@@ -57,6 +57,19 @@ extension FaultedRequest {
     }
 
     // MARK: Errors
+
+    private func failIfPossible(_ claim: Claim) {
+        guard case .error(let error) = claim.failure, !claim.rule.isEndpointFault else {
+            return self.fail(claim)
+        }
+        let decide = {
+            guard error.isPossible(for: self.summary, tables: Array(self.tables.values)) else {
+                return self.pass(claim, "DynamoDB cannot return \(error.name) for this request")
+            }
+            self.fail(claim)
+        }
+        if error.dependsOnTables { self.withTables(claim, then: decide) } else { decide() }
+    }
 
     private func fail(_ claim: Claim) {
         if claim.failure == .timeout, claim.owner.definition.deliversInFlight == true,

@@ -21,17 +21,14 @@ import Testing
     }
 
     @Test("only data loss and wrong results fail the run") func failingClasses() {
-        let classes: [FindingClass] = [
-            .dataLoss, .wrongResult, .replicationLag, .errorSurfaced, .flaky,
-        ]
-        check(classes.filter(\.isFinding), is: [.dataLoss, .wrongResult])
+        check(FindingClass.allCases.filter(\.isDamage), is: [.dataLoss, .wrongResult])
     }
 
     @Test("there is no verdict if the program copes, or if the fault never hit") func noVerdict() {
         check(self.kind(self.write.lost, self.write.retry, ends: .passed), is: nil)
         check(self.kind(self.write.throttled, ends: .skipped), is: nil)
         let run = Run([self.write], .assertionFailed)
-        let missed = Injection(effect: .request(.throttle), target: run.exchanges[0].id)
+        let missed = Injection(effect: .throttle, target: run.exchanges[0].id)
         check(self.verdict(run, planned: [missed])?.kind, is: nil)
     }
 
@@ -72,11 +69,25 @@ import Testing
             [self.write.throttled],
             [self.write.throttled, putItem("other")],
             [self.write.throttled, self.read],
+            [self.write.throttled, self.write.inTeardown],
             [self.write.late, self.write.landed],
             [batchWrite("a", "b").hit(by: .unprocessed)],
         ]
         let kinds = stories.map { self.verdict(Run($0, .programRaised))?.kind }
         check(kinds, is: stories.map { _ in .errorSurfaced })
+    }
+
+    @Test("a test that passes late has recovered slowly") func slowRecovery() {
+        var run = Run([self.write.lost, self.write.retry])
+        run.isSlow = true
+        check(self.verdict(run)?.kind, is: .slowRecovery)
+    }
+
+    @Test("a doubled update is the test's own only if the test supplies it") func testExpression() {
+        for (given, kind) in [("update", FindingClass.testExpression), ("condition", .dataLoss)] {
+            let write = self.write.with { $0.site?.testExpressions = [given] }
+            check(self.kind(write.lost, putItem("cart", ["n": 2]).retry, ends: .passed), is: kind)
+        }
     }
 
     @Test("a failure in a region that lacks a write is replication lag") func replicationLag() {
@@ -90,8 +101,8 @@ import Testing
     func pairs() {
         let page = query("cart").hit(by: .shortPage)
         let surfaced = Run([self.write.throttled, page], .programRaised)
-        check(self.verdict(surfaced)?.injection.effect, is: .request(.throttle))
+        check(self.verdict(surfaced)?.injection.effect, is: .throttle)
         let retried = Run([self.write.throttled, self.write.retry, page], .assertionFailed)
-        check(self.verdict(retried)?.injection.effect, is: .request(.shortPage))
+        check(self.verdict(retried)?.injection.effect, is: .shortPage)
     }
 }

@@ -10,7 +10,7 @@ extension Baseline {
     /// The number after "by" is the position of the request to blame.
     func loss(in run: Run) -> String? {
         let hit = run.hits.first!
-        return LossDetector(self, run).loss(by: hit.effect, at: run.index(of: hit.target)!).map {
+        return LossDetector(self, run).loss(by: hit, at: run.index(of: hit.target)!).map {
             loss in
             func text(_ value: JSONValue?) -> String {
                 value?.scalarText ?? value.map { "\($0.list("L").count) long" } ?? "absent"
@@ -42,6 +42,27 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
             is: "appliedTwice by 0: n is 2, not 1"
         )
         check(test.loss(count(1).late, count(1).retry, count(1).landed), is: nil)
+    }
+
+    @Test("a counter is compared even if it resembles a version or a time") func lookalikes() {
+        for (name, start) in [("conversions", 1), ("v2", 1), ("balance", 1_500_000_000)] {
+            let steps = (0...2).map {
+                updateItem("page", to: .object([.init(name, .integer(start + $0))]))
+            }
+            check(
+                Baseline(steps[0].inSetup, steps[1]).loss(
+                    steps[0].inSetup,
+                    steps[1].lost,
+                    steps[2].retry
+                ),
+                is: "appliedTwice by 1: \(name) is \(start + 2), not \(start + 1)"
+            )
+        }
+    }
+
+    @Test("an item that the program deletes before it retries is not stored twice") func undone() {
+        let test = Baseline(putItem("a"), second: [putItem("b")])
+        check(test.loss(putItem("c").lost, deleteItem("c"), putItem("d")), is: nil)
     }
 
     @Test("appends and decimal decrements count too") func otherSteps() {

@@ -46,8 +46,8 @@ struct Step {
     var rejected: Step { self.conditional.with { $0.error = "ConditionalCheckFailedException" } }
     var retry: Step { self.with { $0.isRetry = true } }
 
-    func hit(by effect: RequestEffect, error: String? = nil) -> Step {
-        self.with { ($0.effect, $0.error) = (.request(effect), error) }
+    func hit(by effect: Effect, error: String? = nil) -> Step {
+        self.with { ($0.effect, $0.error) = (effect, error) }
     }
 
     var lost: Step { self.hit(by: .lostResponse, error: "InternalServerError") }
@@ -139,7 +139,8 @@ extension Run {
         )
         (exchange.phase, exchange.site, exchange.error) = (step.phase, step.site, step.error)
         exchange.region = step.isInStandby ? "eu-west-1" : "us-east-1"
-        if case .request(let effect) = step.effect { exchange.effect = effect }
+        if step.effect?.isMultiRegion == false { exchange.effect = step.effect }
+        exchange.readsGlobalIndex = step.parts.contains { $0.index == "gsi" }
         exchange.items = step.parts.map { part in
             let id = ItemID(table: part.table == "shop" ? 0 : 1, key: part.attributes.serialized())
             return part.kind == .query || part.kind == .scan

@@ -94,6 +94,12 @@ class DeferredReset:
     def on_reset(self, region: str | None) -> None:
         self.is_due |= any(region in (None, used) for used in self.used_regions)
 
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self) -> None:
+        """Forgets the tables of the previous run, which the explorer has deleted."""
+        self.is_due = False
+        self.used_regions.clear()
+
     def before_request(self, request: Any, target: str) -> None:
         if self.is_due:
             self.is_due = False

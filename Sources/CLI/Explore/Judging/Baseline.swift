@@ -48,6 +48,14 @@ struct Baseline: Sendable {
         self.versions[version.item]?.first(where: version.corresponds)
     }
 
+    /// How the call that sends a request ends without faults; nil if that is unknown or varies.
+    func usualCall(of exchange: Exchange) -> ProgramCall? {
+        let calls = [self.first, self.second].map { run in
+            run.index(of: exchange.id).flatMap { run.call(of: run.exchanges[$0]) }
+        }
+        return calls[0] == calls[1] ? calls[0] : nil
+    }
+
     /// Whether a write of the first run gives an attribute the same value in every run.
     func isStable(_ path: String, after version: Version) -> Bool {
         guard let other = self.secondVersions[version.item]?.first(where: version.corresponds)
@@ -108,7 +116,8 @@ extension Run {
     /// In the order of their first write.
     fileprivate var writtenItems: [ItemID] {
         var seen: Set<ItemID> = []
-        return self.exchanges.flatMap(\.changes).map(\.item.id).filter { seen.insert($0).inserted }
+        return self.exchanges.filter { $0.phase != .teardown }.flatMap(\.changes).map(\.item.id)
+            .filter { seen.insert($0).inserted }
     }
 }
 
@@ -128,16 +137,17 @@ extension JSONValue {
     }
 
     /// The attributes in which two items differ, except version numbers and times.
-    func paths(differingFrom other: JSONValue) -> [String] {
+    func paths(differingFrom other: JSONValue, includesTimes: Bool = false) -> [String] {
         let (own, others) = (self.leaves, other.leaves)
         return Set(own.keys).union(others.keys).sorted().filter { path in
-            let name = path.lowercased()
+            guard own[path] != others[path] else { return false }
+            let words = path.words
             let isCounterName =
-                ["v", "ver", "rev"].contains(String(name.filter(\.isLetter)))
-                || ["version", "revision", "attempt"].contains { name.containsText($0) }
+                [["v"], ["ver"], ["rev"]].contains(words)
+                || words.contains(where: ["version", "revision", "attempt", "attempts"].contains)
             let isBookkeeping = isCounterName && (own[path] ?? others[path])?["N"] != nil
-            return own[path] != others[path] && !isBookkeeping
-                && (own[path] ?? others[path])?.isTime != true
+            return !isBookkeeping
+                && (includesTimes || (own[path] ?? others[path])?.isTime != true)
         }
     }
 
@@ -147,11 +157,5 @@ extension JSONValue {
         let digits = text.prefix { (0x30...0x39).contains($0) }.count
         if digits == 4 { return text.count >= 10 && text[4] == 0x2D && text[7] == 0x2D }
         return [10, 13, 16, 19].contains(digits) && (text[0] == 0x31 || text[0] == 0x32)
-    }
-}
-
-extension String {
-    fileprivate func containsText(_ part: String) -> Bool {
-        self.utf8.indices.contains { self.utf8[$0...].starts(with: part.utf8) }
     }
 }

@@ -29,20 +29,37 @@ struct Finding: Codable, Sendable {
     /// The file for `--replay`; nil until it has been written.
     var replay: String?
     var trial: Trial?
+    /// The program's frames around the request, innermost first.
+    var stack: [Frame]?
+    /// The test's whole failure.
+    var assertion: String?
+    /// The file with the trial's output; nil until it has been written.
+    var log: String?
+    /// Other fingerprints of the same cause.
+    var aliases: [String]?
+    /// Whether a replay on MRSC tables can show a fix.
+    var suggestsStrongTables: Bool?
 
-    init(flaky test: String?, _ what: String) {
-        (self.class, self.test, self.what) = (.flaky, test, what)
+    init(_ kind: FindingClass, of test: String?, _ what: String) {
+        (self.class, self.test, self.what) = (kind, test, Escape.terminal(what, max: 1_000))
         self.tests = test.map { [$0] } ?? []
-        self.fingerprint = "flaky \(test ?? "")"
+        self.fingerprint = "\(kind.rawValue) \(test ?? "")"
     }
 
     init(_ verdict: Verdict, of trial: Trial, _ baseline: Baseline) {
-        self.init(flaky: trial.test, verdict.whatHappened)
+        self.init(verdict.kind, of: trial.test, "")
         let (exchange, effect) = (verdict.exchange, verdict.injection.effect)
-        (self.class, self.effect, self.trial) = (verdict.kind, effect, trial)
+        (self.what, self.effect, self.trial) = (verdict.whatHappened, effect, trial)
         (self.why, self.fix) = (verdict.whyAllowed, verdict.usualFix)
-        (self.file, self.line) = (exchange.site?.file, exchange.site?.line)
-        (self.function, self.operation) = (exchange.site?.function, exchange.id.operation)
+        // A helper that drops a cursor is at fault itself, whichever caller has built the request.
+        let isOfHelper = effect.kind == .remainder && verdict.kind.isDamage
+        let frame = isOfHelper ? exchange.site?.frames[0] : exchange.site?.origin
+        (self.file, self.line, self.stack) = (frame?.file, frame?.line, exchange.site?.frames)
+        if case .failed(let failure) = verdict.outcome {
+            self.assertion = failure.text ?? failure.message
+        }
+        self.suggestsStrongTables = effect.isMultiRegion && verdict.allowsStrongTables
+        (self.function, self.operation) = (frame?.function, exchange.id.operation)
         let position = exchange.items.firstIndex { $0 != nil && $0?.id == verdict.loss?.item } ?? 0
         let part = exchange.request.parts.dropFirst(position).first
         (self.table, self.index) = (part?.table ?? exchange.streamTable, part?.index)
@@ -58,25 +75,64 @@ struct Finding: Codable, Sendable {
         let tables = baseline.second.exchanges.flatMap {
             $0.request.tables + [$0.streamTable ?? ""]
         }
-        let words = [
-            verdict.kind.rawValue, effect.family,
-            exchange.site.map { "\($0.file):\($0.function)" }, self.operation,
-            tables.contains(self.table ?? "") ? self.table : "*", self.index,
+        let request = [
+            self.operation, tables.contains(self.table ?? "") ? self.table : "*", self.index,
             exchange.site == nil ? KeyShape.pattern(key) : nil, self.expression,
         ]
-        self.fingerprint = Escape.terminal(
-            words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }
-                .joined(separator: " "),
-            max: 1_000
+        let fingerprints = [frame, exchange.site?.frames[0]].map { frame in
+            let words =
+                [verdict.kind.rawValue, effect.family, frame.map { "\($0.file):\($0.function)" }]
+                + request
+            let text = words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }
+            return Escape.terminal(text.joined(separator: " "), max: 1_000)
+        }
+        // Files of accepted findings can also name the innermost frame.
+        (self.fingerprint, self.aliases) = (
+            fingerprints[0], fingerprints.filter { $0 != fingerprints[0] }
         )
     }
 
-    /// Findings of one group have the same cause.
-    var group: String {
-        guard !self.class.isFinding, let file = self.file else {
-            return "\(self.fingerprint) \(self.line ?? 0)"
+    /// The effect and the code, without the class.
+    var cause: String {
+        guard let file = self.file, let effect = self.effect else {
+            return String(self.fingerprint.drop { $0 != " " })
         }
-        return "\(self.class.rawValue) \(self.effect?.family ?? "") \(file):\(self.line ?? 0)"
+        // One `except` handles all errors, so they need only one line.
+        let family =
+            effect.kind == .rejection || self.class == .errorSurfaced ? "errors" : effect.family
+        return " \(family) \(file):\(self.line ?? 0) \(self.operation ?? "")"
+    }
+
+    var fingerprints: Set<String> { Set([self.fingerprint] + (self.aliases ?? [])) }
+
+    /// The fingerprints that name this finding's function, and not a helper that others call.
+    var ownFingerprints: [String] {
+        let site = self.fingerprint.split(separator: " ").dropFirst(2).first
+        return self.fingerprints.filter { $0.split(separator: " ").dropFirst(2).first == site }
+    }
+
+    /// Findings of one group are reported once.
+    var group: String { self.class.rawValue + self.cause }
+
+    /// Accepted data loss also accepts the wrong result that it causes in another test.
+    func isAccepted(by accepted: Set<String>) -> Bool {
+        self.fingerprints.contains {
+            accepted.contains($0) || accepted.contains("data-loss" + $0.drop { $0 != " " })
+        }
+    }
+
+    /// Adds the tests and fingerprints of another finding with the same cause.
+    mutating func merge(_ other: Finding) {
+        self.tests += other.tests.filter { [tests] in !tests.contains($0) }
+        self.aliases = self.fingerprints.union(other.fingerprints).subtracting([self.fingerprint])
+            .sorted()
+    }
+
+    func asFlaky(_ reason: String) -> Finding {
+        var note = self
+        (note.class, note.why, note.fix, note.aliases) = (.flaky, nil, nil, nil)
+        (note.fingerprint, note.what) = ("flaky " + self.fingerprint, "\(self.what) \(reason)")
+        return note
     }
 
     /// A short name for files.

@@ -5,12 +5,24 @@ import RequestFaults
 enum FindingClass: String, JSONEnum {
     case dataLoss = "data-loss"
     case wrongResult = "wrong-result"
+    /// Data would be lost if the table had replicas.
+    case lossIfGlobal = "loss-if-global"
+    /// An update or condition that the test has supplied does not survive a retry.
+    case testExpression = "test-expression"
+    /// A cache has missed, dropped or replaced an entry.
+    case cacheEntry = "cache-entry"
+    case partialResult = "partial-result"
+    /// The test expects whole items in the order of a batch's keys.
+    case resultOrder = "result-order"
+    case readBack = "read-back"
     case replicationLag = "replication-lag"
+    case slowRecovery = "slow-recovery"
     case errorSurfaced = "error-surfaced"
+    case failingTest = "failing-test"
     case flaky
 
-    /// Whether it fails the exploration; the others are notes.
-    var isFinding: Bool { self == .dataLoss || self == .wrongResult }
+    /// Whether it fails an exploration without `--fail-on`; the others are notes.
+    var isDamage: Bool { self == .dataLoss || self == .wrongResult }
 }
 
 struct Verdict: Sendable {
@@ -23,72 +35,224 @@ struct Verdict: Sendable {
     var loss: Loss?
     /// The latest retry of an applied write.
     var retry: Exchange?
+    /// Whether the program never asked for the work that the response left to do.
+    var isUnfinished = false
+    /// Whether MRSC is an option, which it is not for a test with transactions.
+    var allowsStrongTables = true
     var outcome: Run.Outcome
 }
 
-/// Classifies a trial by the test's own result and by what happened to the data.
+/// Classifies a trial by the data, the requests, the program's result and the test's result.
+///
+/// Damage is data that no run without faults could leave, a wrong result that the program presents
+/// as right, or a hang. Anything else is at most a note.
 struct Judge {
     let baseline: Baseline
     let run: Run
+    /// Whether a table without replicas is judged as a global table.
+    var assumesGlobalTables = true
 
     /// Returns nil if the program has coped with the faults.
     func verdict(on trial: Trial) -> Verdict? {
-        let hits = trial.injections
-            .compactMap { injection in
-                self.run.hits.contains(injection)
-                    ? self.run.index(of: injection.target).map { (injection, $0) } : nil
+        let hits = trial.injections.filter(self.run.hits.contains)
+            .compactMap { injection in self.run.index(of: injection.target).map { (injection, $0) }
             }
             .sorted { $0.1 < $1.1 }
         let detector = LossDetector(self.baseline, self.run)
         for (injection, index) in hits {
-            guard let loss = detector.loss(by: injection.effect, at: index) else { continue }
+            guard let loss = detector.loss(by: injection, at: index) else { continue }
             var verdict = self.verdict(.dataLoss, injection, index)
             (verdict.loss, verdict.exchange) = (loss, self.run.exchanges[loss.culprit])
             return verdict
         }
-        guard self.run.hasFailed, let (injection, index) = hits.last else { return nil }
-        if let (surfaced, index) = hits.first(where: { self.reachedProgram(at: $0.1) }) {
-            return self.verdict(.errorSurfaced, surfaced, index)
+        // A probe's value is made up, so the test may well reject it.
+        let verdicts = hits.filter { $0.0.probedAttribute == nil }.compactMap { injection, index in
+            self.classify(injection, at: index).map { self.verdict($0, injection, index) }
         }
-        let kind = injection.effect.isMultiRegion ? FindingClass.replicationLag : .wrongResult
-        var verdict = self.verdict(kind, injection, index)
-        if injection.effect == .request(.lostResponse) {
-            verdict.retry = self.run.exchanges.last { $0.firstAttempt == index }
-        }
-        return verdict
+        // Of two faults, one that harmlessly explains the test's failure clears the other.
+        return verdicts.first { !$0.kind.isDamage } ?? verdicts.last
     }
 
     private func verdict(_ kind: FindingClass, _ injection: Injection, _ index: Int) -> Verdict {
-        let exchange = self.run.exchanges[index]
-        return Verdict(
+        let (exchange, effect) = (self.run.exchanges[index], injection.effect)
+        var verdict = Verdict(
             kind: kind,
             injection: injection,
             target: exchange,
             exchange: exchange,
             outcome: self.run.outcome
         )
+        if effect.isMultiRegion {
+            if kind == .dataLoss, !self.assumesGlobalTables, !exchange.isOfGlobalTable {
+                verdict.kind = .lossIfGlobal
+            }
+            verdict.allowsStrongTables = !self.baseline.first.hasTransactions
+        } else if effect.kind == .unconfirmedWrite {
+            let given = exchange.site?.testExpressions ?? []
+            if kind == .dataLoss ? given.contains("update") : kind.isDamage && !given.isEmpty {
+                verdict.kind = .testExpression
+            }
+            if effect != .lateWrite { verdict.retry = self.retry(of: index) }
+        } else if effect.kind == .staleData || effect.kind == .rejection, kind.isDamage,
+            self.run.outcome != .hung,
+            exchange.site?.isNamed(["cache", "cached", "caching"]) == true
+        {
+            verdict.kind = .cacheEntry
+        }
+        verdict.isUnfinished = effect.kind == .remainder && !self.run.followsUp(index)
+        return verdict
     }
 
-    /// Whether the fault caused an error that neither the SDK nor the program retried.
-    private func reachedProgram(at index: Int) -> Bool {
-        let (exchange, later) = (self.run.exchanges[index], self.run.exchanges[(index + 1)...])
-        if exchange.effect == .unprocessed { return self.run.reportsError(of: index) }
-        guard exchange.effect != nil, exchange.error != nil, self.run.outcome != .hung else {
-            return false
+    private func classify(_ injection: Injection, at index: Int) -> FindingClass? {
+        let kind = injection.effect.kind
+        // The explorer holds replication back until the test ends, so waiting for it is no hang.
+        if self.run.outcome == .hung, kind != .otherRegion { return .wrongResult }
+        if kind == .remainder, !self.run.followsUp(index) { return self.unfinished(at: index) }
+        guard self.run.hasFailed else {
+            return self.run.isSlow && injection.variant != .persistent ? .slowRecovery : nil
         }
-        // A late write that is applied is no request of the client.
-        return !later.contains {
-            $0.kind == exchange.kind && $0.effect != .lateWrite
+        let isRaised = self.run.reportsError(of: index)
+        switch kind {
+        case .otherRegion: return .replicationLag
+        case .staleData: return self.staleResult(at: index)
+        case .ordering
+        where injection.effect == .reorderedBatch
+            && self.run.call(of: self.run.exchanges[index]).map({
+                $0.isOpaque == true && $0.isPlain == true
+            }) == true:
+            return .resultOrder
+        case .remainder, .ordering: return isRaised ? .errorSurfaced : .wrongResult
+        case .rejection:
+            guard !isRaised else { return .errorSurfaced }
+            return self.retry(of: index) != nil || self.hidesError(at: index)
+                ? .wrongResult : .errorSurfaced
+        case .unconfirmedWrite:
+            guard let retry = self.retry(of: index) else { return .errorSurfaced }
+            let isDenied = retry.error != nil && self.deniesOwnClaim(at: index)
+            return isRaised && !isDenied ? .errorSurfaced : .wrongResult
+        }
+    }
+
+    /// The attempt by the SDK or the program that got past an injected error.
+    private func retry(of index: Int) -> Exchange? {
+        let exchange = self.run.exchanges[index]
+        return self.run.restOfCall(after: index).first {
+            $0.effect == nil && $0.kind == exchange.kind
                 && $0.items.map { $0?.id } == exchange.items.map { $0?.id }
         }
+    }
+
+    /// Whether the program turned a failed read into an empty result.
+    private func hidesError(at index: Int) -> Bool {
+        let exchange = self.run.exchanges[index]
+        guard !exchange.request.isWrite, let call = self.run.call(of: exchange)
+        else { return false }
+        return call.end == .returned && ["[]", "0"].contains(call.value)
+    }
+
+    /// Whether an error tells the caller that another client holds what it has just claimed.
+    private func deniesOwnClaim(at index: Int) -> Bool {
+        let exchange = self.run.exchanges[index]
+        if exchange.site?.isNamed(["lock", "locks", "lease", "acquire"]) == true { return true }
+        return self.baseline.versions.values.joined().contains { write in
+            guard write.exchange.id == exchange.id, write.change.before == .null else {
+                return false
+            }
+            // This exception guarantees that nothing was written.
+            if self.run.call(of: exchange)?.value == "ConditionalCheckFailedException" {
+                return true
+            }
+            // The item names an owner, such as a generated user ID, that the caller never learns.
+            return write.changedPaths.contains {
+                write.change.item.key[$0] == nil && write.after[$0]?["S"] != nil
+                    && !self.baseline.isStable($0, after: write)
+            }
+        }
+    }
+
+    /// A stale result is wrong if the program acts on it, or has missed a write of the same call.
+    private func staleResult(at index: Int) -> FindingClass {
+        let read = self.run.exchanges[index]
+        let missed = self.run.exchanges[..<index].last { $0.changes.contains(where: read.concerns) }
+        if read.site?.call != nil, missed?.site?.call == read.site?.call {
+            return self.run.reportsError(of: index) ? .errorSurfaced : .wrongResult
+        }
+        let usual =
+            self.baseline.first.index(of: read.id)
+            .map { self.baseline.first.restOfCall(after: $0) } ?? []
+        let usualRoles = Set(usual.map(\.role))
+        let writesMore = self.run.restOfCall(after: index).contains {
+            !$0.changes.isEmpty && !usualRoles.contains($0.role)
+        }
+        return writesMore ? .wrongResult : .readBack
+    }
+
+    /// Classifies a cursor, unprocessed items or a failed statement that no request followed up.
+    private func unfinished(at index: Int) -> FindingClass? {
+        let (exchange, hasFailed) = (self.run.exchanges[index], self.run.hasFailed)
+        let (call, isPage) = (self.run.call(of: exchange), exchange.effect == .shortPage)
+        // A reader of a stream must stop at some empty page, and may continue later.
+        if exchange.effect == .emptyRecords { return .partialResult }
+        if call?.end == .suspended { return hasFailed ? .partialResult : nil }
+        if self.run.reportsError(of: index), call?.sawRemainder != false { return .errorSurfaced }
+        guard let call, let sawRemainder = call.sawRemainder else {
+            return hasFailed ? .wrongResult : .partialResult
+        }
+        let isPlain = call.isPlain == true
+        if sawRemainder {
+            return isPage && isPlain && (hasFailed || exchange.isCount)
+                ? .wrongResult : .partialResult
+        }
+        guard isPage, !hasFailed else { return .wrongResult }
+        // A query without a filter may be meant to find one item, which the first page has.
+        let usual = self.baseline.usualCall(of: exchange)
+        let isIncomplete =
+            exchange.needsAllPages && isPlain || usual.map { $0.value != call.value } == true
+        return isIncomplete || exchange.isCount ? .wrongResult : .partialResult
     }
 }
 
 extension Run {
-    /// Whether the program raised an error of its own, and sent nothing after this request.
+    /// Whether the call that sent this request ended with an error.
     func reportsError(of index: Int) -> Bool {
+        if let call = self.call(of: self.exchanges[index]), call.end != .unknown {
+            return call.end == .raised
+        }
         guard case .failed(let failure) = self.outcome else { return false }
         return failure.isRaisedByProgram
-            && self.exchanges[(index + 1)...].allSatisfy { $0.phase == .teardown }
+            && self.exchanges[(index + 1)...].allSatisfy {
+                $0.phase == .teardown || $0.firstAttempt == index
+            }
+    }
+
+    /// The unprocessed items of a request that the program never sent again.
+    func droppedItems(of index: Int) -> [ItemID] {
+        let exchange = self.exchanges[index]
+        // A program may queue writes for a later call, but a caller needs its reads now.
+        let later =
+            exchange.request.isWrite || self.call(of: exchange)?.sawRemainder == true
+            ? Array(self.exchanges[(index + 1)...]) : self.restOfCall(after: index)
+        let sent = later.filter {
+            $0.phase != .teardown && $0.request.isWrite == exchange.request.isWrite
+                && $0.site?.level == exchange.site?.level
+        }
+        func kind(of item: ItemID, in exchange: Exchange) -> RequestSummary.Kind? {
+            zip(exchange.items, exchange.request.parts).first { $0.0?.id == item }?.1.kind
+        }
+        return exchange.unprocessed.filter { item in
+            !sent.contains { kind(of: item, in: $0) == kind(of: item, in: exchange) }
+        }
+    }
+
+    /// Whether later requests did the work that a response left to do.
+    func followsUp(_ index: Int) -> Bool {
+        let exchange = self.exchanges[index]
+        guard exchange.unprocessed.isEmpty else { return self.droppedItems(of: index).isEmpty }
+        return self.exchanges[(index + 1)...].contains { later in
+            // A shard has many iterators for one position.
+            (later.startCursor == exchange.endCursor || exchange.request.parts.isEmpty)
+                && later.id.operation == exchange.id.operation
+                && later.site?.level == exchange.site?.level
+        }
     }
 }

@@ -14,6 +14,12 @@ struct Loss: Sendable {
         case conditionPassedTwice
         /// The program never sent unprocessed writes again.
         case dropped(count: Int)
+        /// An item is gone that the call would have kept or replaced.
+        case vanished
+        /// A write failed, and the call returned as if it had succeeded.
+        case swallowed
+        /// An unconditional write stores what an eventually consistent read has returned.
+        case dependsOnRead(attribute: String)
     }
 
     /// An attribute's value, and the one that it has without the fault; nil means absent.
@@ -35,9 +41,9 @@ struct Loss: Sendable {
 /// Every rule needs evidence about one particular write. Data that merely differ are no loss: two
 /// puts of one value, a newer value that replaces an older one and an idempotent retry all pass.
 struct LossDetector {
-    private let baseline: Baseline
-    private let run: Run
-    private let versions: [ItemID: [Version]]
+    let baseline: Baseline
+    let run: Run
+    let versions: [ItemID: [Version]]
 
     init(_ baseline: Baseline, _ run: Run) {
         (self.baseline, self.run) = (baseline, run)
@@ -45,19 +51,24 @@ struct LossDetector {
     }
 
     /// The loss that an effect has caused by hitting the request at `index`.
-    func loss(by effect: Effect, at index: Int) -> Loss? {
+    func loss(by injection: Injection, at index: Int) -> Loss? {
         guard !self.run.isTruncated, !self.baseline.first.isTruncated else { return nil }
-        switch effect {
-        case .failover, .activeActive: return self.conflict()
-        case .request(.lostResponse): return self.repetition(of: index)
-        case .request(.lateWrite): return self.repetition(of: index) ?? self.overtaken(index)
-        case .request(.staleRead): return self.writeBack(of: index)
-        case .request(.unprocessed): return self.dropped(from: index)
-        case .request: return nil
+        if let attribute = injection.probedAttribute {
+            return self.dependentWrite(on: attribute, of: index)
         }
+        let loss: Loss? =
+            switch injection.effect.kind {
+            case .otherRegion: self.conflict()
+            case .unconfirmedWrite: self.repetition(of: index) ?? self.overtaken(index)
+            case .staleData: self.writeBack(of: index)
+            case .remainder: self.dropped(from: index)
+            case .rejection: self.swallowed(index) ?? self.writeBack(of: index)
+            case .ordering: nil
+            }
+        return loss ?? self.vanished(around: index)
     }
 
-    private static func inOrder(_ versions: [ItemID: [Version]]) -> [Version] {
+    static func inOrder(_ versions: [ItemID: [Version]]) -> [Version] {
         versions.values.joined().sorted { one, other in
             one.index != other.index
                 ? one.index < other.index : one.item.key.lexicographicallyPrecedes(other.item.key)
@@ -76,7 +87,12 @@ struct LossDetector {
                 other.exchange.site?.statement == write.exchange.site?.statement
                     && other.exchange.phase == write.exchange.phase
             }
-            for path in write.changedPaths {
+            // A large balance looks like a time, but no time grows twice by the same amount.
+            let isUpdate = write.change.part.kind == .update && write.change.before != .null
+            for path in write.change.before.paths(
+                differingFrom: write.change.after,
+                includesTimes: isUpdate
+            ) {
                 guard let growth = write.growth(of: path), expected.growth(of: path) == growth
                 else { continue }
                 func steps(_ versions: [Version]?) -> [Version] {
@@ -102,20 +118,31 @@ struct LossDetector {
                     difference: difference
                 )
             }
-            func creations(_ versions: [Version]) -> Int {
-                versions.count {
+            func creations(_ versions: [ItemID: [Version]]) -> Int {
+                versions.values.joined().count {
                     isAlike($0) && $0.exchange.role == write.exchange.role
                         && $0.change.before == .null && $0.change.after != .null
-                        && self.versions[$0.item]?.last?.change.after != .null
+                        && versions[$0.item]?.last(where: isAlike)?.change.after != .null
                 }
             }
             if write.change.before == .null,
-                creations(all) > creations(Self.inOrder(self.baseline.versions))
+                write.change.after != .null,
+                self.creationCount(like: write, in: self.versions)
+                    > self.creationCount(like: write, in: self.baseline.versions),
+                creations(self.versions) > creations(self.baseline.versions)
             {
                 return Loss(kind: .storedTwice, culprit: index, item: write.item)
             }
         }
         return nil
+    }
+
+    /// The number of items that a call site has created, including those deleted later.
+    private func creationCount(like write: Version, in versions: [ItemID: [Version]]) -> Int {
+        versions.values.joined().count {
+            $0.exchange.role == write.exchange.role && $0.change.before == .null
+                && $0.exchange.site?.statement == write.exchange.site?.statement
+        }
     }
 
     /// Finds a later write that a late one has replaced.
@@ -124,7 +151,7 @@ struct LossDetector {
         where late.attempt == index && late.exchange.effect == .lateWrite {
             guard let history = self.versions[late.item],
                 let victim = history.last(where: { $0.index < late.index }),
-                victim.attempt != index,
+                victim.attempt > index,
                 let path = victim.changedPaths.first(where: { late.after[$0] != victim.after[$0] })
             else { continue }
             let difference = Loss.Difference(
@@ -138,21 +165,23 @@ struct LossDetector {
     }
 
     private func dropped(from index: Int) -> Loss? {
-        let later = self.run.exchanges[(index + 1)...].filter {
-            $0.phase != .teardown && $0.request.isWrite
-        }
-        let sent = Set(later.flatMap(\.items).compactMap { $0?.id })
-        let missing = self.run.exchanges[index].unprocessed.filter { !sent.contains($0) }
-        guard !missing.isEmpty, !self.run.reportsError(of: index) else { return nil }
+        let (exchange, missing) = (self.run.exchanges[index], self.run.droppedItems(of: index))
+        guard exchange.request.isWrite, !missing.isEmpty, !self.run.reportsError(of: index),
+            self.run.call(of: exchange)?.sawRemainder != true || self.returnsAsUsual(exchange)
+        else { return nil }
         return Loss(kind: .dropped(count: missing.count), culprit: index, item: missing.first)
     }
 
     // MARK: Writes that missed an earlier write
 
-    /// Finds a write that is based on a stale read of its own item.
+    /// Finds a write that is based on a stale or failed read of its own item, in the same call.
     private func writeBack(of index: Int) -> Loss? {
+        let read = self.run.exchanges[index]
+        guard !read.request.isWrite else { return nil }
         for write in Self.inOrder(self.versions)
-        where write.index > index && self.run.exchanges[index].concerns(write.change) {
+        where write.index > index && read.concerns(write.change)
+            && write.exchange.isInCall(of: read)
+        {
             guard let history = self.versions[write.item],
                 let missed = history.last(where: { $0.index < index }),
                 history.first(where: { $0.index > index })?.index == write.index,

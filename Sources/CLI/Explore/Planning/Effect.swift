@@ -1,61 +1,111 @@
+import JSON
 import RequestFaults
 
 /// A surprise that DynamoDB is allowed to cause.
-enum Effect: Hashable, Sendable {
-    case request(RequestEffect)
+///
+/// No switch over this type has a `default`, so a new case forces a decision at every stage. The
+/// cases are in the order of their trials, starting with those that find the most bugs.
+enum Effect: String, JSONEnum {
+    case lostResponse = "lost-response"
+    case staleRead = "stale-read"
+    case staleIndex = "stale-index"
+    case unprocessed
+    case failedStatement = "failed-statement"
+    case reorderedBatch = "reordered-batch"
+    case shortPage = "short-page"
+    case emptyRecords = "empty-records"
+    case expiredIterator = "expired-iterator"
+    case duplicateDelivery = "duplicate-delivery"
+    case error
+    case lateWrite = "late-write"
+    case transactionConflict = "transaction-conflict"
+    case transactionInProgress = "transaction-in-progress"
+    case replicatedWriteConflict = "replicated-write-conflict"
+    case throttle, delay
     /// From one request on, a region that lacks the latest writes serves the program.
     case failover
     /// One operation runs in another region, while replication is behind in both directions.
-    case activeActive
+    case activeActive = "active-active"
+    /// A failover to a region that has only one of a transaction's writes.
+    case partialTransaction = "partial-transaction"
 
-    /// All effects, starting with those that find the most bugs.
-    static let all = productive + routine
-    static let productive: [Effect] = [
-        .request(.lostResponse), .request(.staleRead), .request(.staleIndex), .failover,
-        .request(.unprocessed), .request(.shortPage), .activeActive, .request(.expiredIterator),
-        .request(.duplicateDelivery),
-    ]
-    /// The effects that SDKs usually absorb, or that programs report as errors.
-    static let routine: [Effect] = [.lateWrite, .transactionConflict, .error, .throttle, .delay]
-        .map(Effect.request)
+    /// What the program has to cope with, which decides how a trial is judged.
+    enum Kind {
+        /// The write is applied, but the client gets no confirmation.
+        case unconfirmedWrite
+        /// The request is not executed, and the client gets an error.
+        case rejection
+        case staleData
+        /// The request succeeds, and its response says that work remains.
+        case remainder
+        case otherRegion
+        /// Only the order, time or number of deliveries changes.
+        case ordering
+    }
 
-    var name: String {
+    var kind: Kind {
         switch self {
-        case .request(let effect): effect.rawValue
-        case .failover: "failover"
-        case .activeActive: "active-active"
+        case .lostResponse, .lateWrite, .transactionInProgress: .unconfirmedWrite
+        case .error, .throttle, .transactionConflict, .replicatedWriteConflict, .expiredIterator:
+            .rejection
+        case .staleRead, .staleIndex: .staleData
+        case .unprocessed, .failedStatement, .shortPage, .emptyRecords: .remainder
+        case .failover, .activeActive, .partialTransaction: .otherRegion
+        case .reorderedBatch, .duplicateDelivery, .delay: .ordering
         }
     }
 
-    var isMultiRegion: Bool { self == .failover || self == .activeActive }
+    var name: String { self.rawValue }
+    var isMultiRegion: Bool { self.kind == .otherRegion }
 
     /// The name under which findings are grouped: effects with the same fix share it.
     var family: String {
         if self.isMultiRegion { return "multi-region" }
-        return self == .request(.lateWrite) ? RequestEffect.lostResponse.rawValue : self.name
-    }
-}
-
-extension Effect: Codable {
-    struct UnknownName: Error {}
-
-    init(from decoder: any Decoder) throws {
-        let name = try String(from: decoder)
-        guard let effect = Self.all.first(where: { $0.name == name }) else { throw UnknownName() }
-        self = effect
+        return self.kind == .unconfirmedWrite ? Self.lostResponse.name : self.name
     }
 
-    func encode(to encoder: any Encoder) throws { try self.name.encode(to: encoder) }
+    /// Names an effect of the gateway, so that a new one there needs a case here.
+    init(_ effect: RequestEffect) {
+        self =
+            switch effect {
+            case .lostResponse: .lostResponse
+            case .lateWrite: .lateWrite
+            case .error: .error
+            case .throttle: .throttle
+            case .delay: .delay
+            case .staleRead: .staleRead
+            case .staleIndex: .staleIndex
+            case .unprocessed: .unprocessed
+            case .shortPage: .shortPage
+            case .transactionConflict: .transactionConflict
+            case .expiredIterator: .expiredIterator
+            case .duplicateDelivery: .duplicateDelivery
+            }
+    }
 }
 
 /// One effect, aimed at one request.
 struct Injection: Codable, Hashable, Sendable {
+    enum Variant: String, JSONEnum {
+        /// An `error` that also hits every retry of the SDK.
+        case persistent
+        /// An `error` with status 503.
+        case unavailable = "503"
+        /// A `throttle` of one action, which cancels its transaction.
+        case cancellation
+    }
+
     var effect: Effect
     var target: RequestID
     /// For a multi-region effect: the first write that does not reach the other region in time.
     var heldFrom: RequestID?
     /// For a late write: whether it waits for the next write to its item after the retry.
     var isOvertaken = false
+    var variant: Variant?
+    /// For a stale read of an item that the test has seeded, which has no earlier version.
+    ///
+    /// The response gets another value in this attribute, to show whether a write depends on it.
+    var probedAttribute: String?
 }
 
 /// One run of one test with faults.

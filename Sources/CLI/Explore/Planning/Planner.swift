@@ -1,202 +1,242 @@
 import ExperimentMetrics
 import JSON
-import Primitives
 import RequestFaults
 
-/// Chooses the trials for the requests of passing runs, and their order.
+/// One effect at one call site, which a PASS must have tried.
+struct Goal: Codable, Hashable, Sendable {
+    /// The line and the operation; without call sites, the operation and the key pattern.
+    var site: String
+    var effect: Effect
+    /// What tells apart the goals of one effect at a site, such as their expressions.
+    var detail = ""
+}
+
+/// A trial that would meet a goal.
+struct Candidate: Sendable {
+    var trial: Trial
+    var goal: Goal
+    /// The callers and tables with which the test reaches the site.
+    var path = ""
+    /// The number of tests in which one path is worth trying; 0 if the goal's one trial is enough.
+    var repeatsMax = 0
+}
+
+/// Lists the trials that the requests of a passing run allow.
 struct Planner {
-    /// Routine effects rarely find a bug, so they follow this many repeats of the others at a site.
-    private static let routineRound: UInt64 = 3
+    private static let repeatsPerPath = 4
+    /// A page of this many items stays below 1 MB unless they exceed 10 KB each.
+    private static let smallLimit = 100
 
     /// The effects to try, and whether the user has named them.
     let effects: [Effect]
     let isExplicit: Bool
-    let includesTestCode: Bool
-    private var random: SplitMix64
 
-    private struct Candidate {
-        var trial: Trial
-        /// The effect with its call site.
-        var site: String
-        /// Lower is likelier to find a bug, among the candidates of one site.
-        var priority: [UInt64]
-    }
-
-    private var candidates: [Candidate] = []
-    private var routineSites: Set<String> = []
-    /// The requests that were left out, and the trials that would have repeated others.
-    private(set) var testCodeRequests = 0
-    private(set) var unstableRequests = 0
-    private(set) var duplicateTrials = 0
-    /// The writes that a later one follows, which a late write could thus undo.
-    private(set) var overtakableWrites = 0
-
-    init(effects: [Effect], isExplicit: Bool, includesTestCode: Bool, seed: UInt64) {
-        (self.effects, self.isExplicit) = (effects, isExplicit)
-        (self.includesTestCode, self.random) = (includesTestCode, SplitMix64(seed: seed))
-    }
-
-    /// Every call site gets each productive effect before any site gets one a second time.
-    var trials: [Trial] {
-        var rounds: [String: UInt64] = [:]
-        return self.candidates.sorted { $0.priority.lexicographicallyPrecedes($1.priority) }
-            .map { candidate in
-                let effect = candidate.trial.injections[0].effect
-                let round = rounds[candidate.site, default: 0]
-                rounds[candidate.site] = round + 1
-                let position = UInt64(Effect.all.firstIndex(of: effect) ?? 0)
-                return (
-                    candidate.trial, self.isRoutine(effect) ? Self.routineRound : round, position
-                )
+    /// `level` is that of the code under test; nil includes fixtures and all test code.
+    func candidates(in run: Run, of test: String?, level: Int?) -> [Candidate] {
+        let exchanges = run.exchanges
+        var (groups, order) = ([String: [Candidate]](), [String]())
+        var latestWrites: [ItemID: Int] = [:]
+        for (index, exchange) in exchanges.enumerated() {
+            defer {
+                for change in exchange.changes where change.before != change.after {
+                    latestWrites[change.item.id] = index
+                }
             }
-            .sorted { ($0.1, $0.2) < ($1.1, $1.2) }.map(\.0)
-    }
-
-    mutating func add(test: String?, _ baseline: Baseline) {
-        let exchanges = baseline.first.exchanges
-        let program = self.programRequests(in: exchanges)
-        self.testCodeRequests += exchanges.count - program.count
-        let repeated = Set(baseline.second.exchanges.map(\.id))
-        var (groups, order) = ([String: [(Injection, String)]](), [String]())
-        for index in program.sorted() {
-            let exchange = exchanges[index]
-            guard repeated.contains(exchange.id) else {
-                self.unstableRequests += 1
-                continue
-            }
+            guard exchange.isOfProgram(at: level), exchange.error != "ResourceNotFoundException"
+            else { continue }
             // Test code has prepared its data long ago, so only the program's writes can lag.
-            let source = Self.latestWrite(before: index, in: exchanges)
-                .flatMap { program.contains($0) ? exchanges[$0] : nil }
-            if source != nil, !exchange.changes.isEmpty, !self.isExplicit,
-                self.effects.contains(.request(.lateWrite))
-            {
-                self.overtakableWrites += 1
-            }
-            for effect in self.effects where Self.applies(effect, to: exchange, after: source) {
-                let injection = Injection(
-                    effect: effect,
-                    target: exchange.id,
-                    heldFrom: effect.isMultiRegion ? source?.id : nil,
-                    isOvertaken: effect == .request(.lateWrite) && self.isExplicit
-                )
-                let site = "\(effect.name) \(Self.site(of: exchange))"
+            let source = Self.latestWrite(before: index, in: exchanges, latestWrites)
+                .flatMap { exchanges[$0].isOfProgram(at: level) ? exchanges[$0] : nil }
+            let request = Request(
+                exchange: exchange,
+                source: source,
+                laterWrites: run.restOfCall(after: index, limit: 50).flatMap(\.changes)
+            )
+            let context = Self.context(of: index, in: exchanges) + " " + (source?.kind ?? "")
+            for injection in self.effects.flatMap({ self.injections(of: $0, request) }) {
+                let candidate = self.candidate(injection, request, in: test)
+                let goal = candidate.goal
                 let group =
-                    "\(site) \(Self.context(of: index, in: exchanges)) \(source?.kind ?? "")"
+                    "\(goal.site) \(goal.effect.name) \(goal.detail) \(candidate.path) \(context)"
                 if groups[group] == nil { order.append(group) }
-                groups[group, default: []].append((injection, site))
+                // Of a loop's requests, the first and the last are the likeliest to differ.
+                groups[group] = (groups[group] ?? []).prefix(1) + [candidate]
             }
         }
-        // Of a loop's requests, the first and the last are the likeliest to differ.
-        for members in order.compactMap({ groups[$0] }) {
-            self.duplicateTrials += max(0, members.count - 2)
-            for (injection, site) in members.prefix(1) + members.dropFirst().suffix(1) {
-                self.plan(injection, at: site, in: test, baseline.first)
-            }
-        }
-        let duplicate = Effect.request(.duplicateDelivery)
-        if baseline.first.hasTriggers, self.effects.contains(duplicate),
-            let write = (program.sorted().map { exchanges[$0] } + exchanges)
+        var result = order.flatMap { groups[$0] ?? [] }
+        if run.hasTriggers, self.effects.contains(.duplicateDelivery),
+            let write = (exchanges.filter { $0.isOfProgram(at: level) } + exchanges)
                 .first(where: \.request.isWrite)
         {
-            self.plan(
-                Injection(effect: duplicate, target: write.id),
-                at: duplicate.name,
-                in: test,
-                baseline.first
-            )
+            let injection = Injection(effect: .duplicateDelivery, target: write.id)
+            let goal = Goal(site: write.place, effect: .duplicateDelivery, detail: test ?? "")
+            result.append(Candidate(trial: Trial(test: test, injections: [injection]), goal: goal))
         }
+        return self.effects.flatMap { effect in result.filter { $0.goal.effect == effect } }
     }
 
-    /// Combines trials of the same test that found nothing alone, in a random order.
-    mutating func pairs(of clean: [Trial], perTest limit: Int) -> [Trial] {
-        let usable = clean.filter { trial in
-            trial.injections.allSatisfy {
-                !$0.effect.isMultiRegion && $0.effect != .request(.delay)
-            }
+    private struct Request {
+        var exchange: Exchange
+        /// The program's latest write whose absence the request could notice.
+        var source: Exchange?
+        /// The writes that follow within the same call.
+        var laterWrites: [Exchange.Change]
+    }
+
+    private func candidate(_ injection: Injection, _ request: Request, in test: String?)
+        -> Candidate
+    {
+        let (exchange, effect) = (request.exchange, injection.effect)
+        // SDKs usually absorb these, whatever the request contains.
+        let isRoutine =
+            !self.isExplicit && effect != .expiredIterator
+            && (effect.kind == .rejection || effect == .delay || effect == .lateWrite)
+        var details = [injection.variant?.rawValue, injection.probedAttribute]
+        if let site = exchange.site {
+            details += site.frames.prefix { $0 != site.origin }.map(\.text)
+        } else {
+            details.append(exchange.id.shape)
         }
-        let byTest = Dictionary(grouping: usable, by: { $0.test ?? "" })
-        var result: [Trial] = []
-        for (_, group) in byTest.sorted(by: { $0.key < $1.key }) {
-            let singles = group.flatMap(\.injections).shuffled(using: &self.random).prefix(limit)
-            let pairs = singles.indices.flatMap { second in
-                singles[..<second].filter { $0.target != singles[second].target }
-                    .map { Trial(test: group[0].test, injections: [$0, singles[second]]) }
-            }
-            result += pairs.shuffled(using: &self.random).prefix(limit)
+        if !isRoutine {
+            let parts = exchange.request.parts.flatMap { [$0.index, $0.update, $0.condition] }
+            details += Set(parts.compactMap { $0 }).sorted()
+            details += [exchange.error, request.laterWrites.isEmpty ? nil : "before a write"]
+            if effect == .shortPage, exchange.scannedCount > 1 { details.append("several items") }
         }
-        return result.shuffled(using: &self.random)
-    }
-
-    private func isRoutine(_ effect: Effect) -> Bool {
-        Effect.routine.contains(effect) && !self.isExplicit
-    }
-
-    private mutating func plan(
-        _ injection: Injection,
-        at site: String,
-        in test: String?,
-        _ run: Run
-    ) {
-        guard !self.isRoutine(injection.effect) || self.routineSites.insert(site).inserted else {
-            return self.duplicateTrials += 1
-        }
-        // A request that leads to a write can lose data, and a longer test checks more.
-        let rest = run.exchanges[(run.index(of: injection.target) ?? 0)...]
-        let leadsToWrite = rest.prefix { $0.site?.statement == rest.first?.site?.statement }
-            .contains(where: \.request.isWrite)
-        let priority = [leadsToWrite ? 0 : 1, ~UInt64(run.exchanges.count), self.random.next()]
-        let trial = Trial(test: test, injections: [injection])
-        self.candidates.append(Candidate(trial: trial, site: site, priority: priority))
-    }
-
-    /// The requests of the code under test; a test that calls none counts as that code itself.
-    private func programRequests(in exchanges: [Exchange]) -> Set<Int> {
-        if self.includesTestCode { return Set(exchanges.indices) }
-        let calls = exchanges.indices.filter { exchanges[$0].phase == .call }
-        let level = calls.map { exchanges[$0].site?.level ?? 0 }.min()
-        return Set(calls.filter { exchanges[$0].site?.level ?? 0 == level })
-    }
-
-    private static func site(of exchange: Exchange) -> String {
-        let key = exchange.items.first??.key
-        return (exchange.site?.text ?? key.map { KeyShape.pattern($0) } ?? "")
-            + " " + exchange.kind
+        let callers = (exchange.site?.callers ?? []).map(\.text)
+        let once = injection.variant == .persistent ? 1 : 0
+        return Candidate(
+            trial: Trial(test: test, injections: [injection]),
+            goal: Goal(
+                site: exchange.place,
+                effect: effect,
+                detail: details.compactMap { $0 }.joined(separator: " ")
+            ),
+            path: (callers + [exchange.id.shape]).joined(separator: " "),
+            repeatsMax: isRoutine
+                ? once : self.isExplicit || exchange.site == nil ? .max : Self.repeatsPerPath
+        )
     }
 
     /// What distinguishes requests of one call site that are worth a trial each.
     private static func context(of index: Int, in exchanges: [Exchange]) -> String {
-        let exchange = exchanges[index]
-        let place =
-            exchange.site.map { "\($0.statement)" }
+        exchanges[index].site.map { "\($0.statement)" }
             ?? exchanges[max(0, index - 1)...min(exchanges.count - 1, index + 1)].map(\.kind)
             .joined(separator: " ")
-        return "\(place) \(exchange.error ?? "")"
     }
 
-    /// The latest write whose absence the request could notice.
-    private static func latestWrite(before index: Int, in exchanges: [Exchange]) -> Int? {
-        exchanges[..<index].lastIndex { earlier in
+    private static func latestWrite(
+        before index: Int,
+        in exchanges: [Exchange],
+        _ byItem: [ItemID: Int]
+    ) -> Int? {
+        let items = exchanges[index].items
+        guard items.contains(where: { $0 == nil }) else {
+            return items.compactMap { $0.flatMap { byItem[$0.id] } }.max()
+        }
+        return exchanges[..<index].lastIndex { earlier in
             earlier.changes.contains { $0.before != $0.after && exchanges[index].concerns($0) }
         }
     }
 
-    private static func applies(_ effect: Effect, to exchange: Exchange, after write: Exchange?)
-        -> Bool
-    {
-        let request = exchange.request
-        guard case .request(let single) = effect else {
-            let isOtherOperation =
-                exchange.site.map { $0.statement != write?.site?.statement } ?? request.isWrite
-            return write != nil && (effect == .failover || isOtherOperation)
+    // MARK: Which effects are legal
+
+    private func injections(of effect: Effect, _ request: Request) -> [Injection] {
+        let exchange = request.exchange
+        let plain = Injection(
+            effect: effect,
+            target: exchange.id,
+            heldFrom: effect.isMultiRegion ? request.source?.id : nil,
+            isOvertaken: effect == .lateWrite && self.isExplicit
+        )
+        let ofGateway = RequestEffect.allCases.first { Effect($0) == effect }
+        guard ofGateway?.objection(to: exchange.request) == nil else { return [] }
+        var variants: [Injection.Variant?] = Self.applies(effect, request) ? [nil] : []
+        if effect == .error, !variants.isEmpty {
+            variants = [exchange.invocation == nil ? nil : .persistent, .unavailable]
+        } else if effect == .throttle, !variants.isEmpty, exchange.request.isTransaction,
+            exchange.request.parts.count > 1
+        {
+            variants.append(.cancellation)
         }
-        guard single.objection(to: request) == nil else { return false }
-        switch single {
+        let probes = effect == .staleRead ? Self.probedAttributes(request) : []
+        return (variants.map { ($0, nil) } + probes.map { (nil, $0) }).map { variant, attribute in
+            var injection = plain
+            (injection.variant, injection.probedAttribute) = (variant, attribute)
+            return injection
+        }
+    }
+
+    private static func applies(_ effect: Effect, _ context: Request) -> Bool {
+        let (exchange, write) = (context.exchange, context.source)
+        let (request, isSuccess) = (exchange.request, exchange.error == nil)
+        switch effect {
         case .lostResponse, .lateWrite: return !exchange.changes.isEmpty
-        case .staleRead: return write != nil && request.parts.allSatisfy { $0.index == nil }
-        case .staleIndex: return write != nil
-        case .unprocessed: return request.parts.count > 1 && exchange.error == nil
-        case .shortPage: return exchange.scannedCount > 0
-        default: return exchange.error == nil
+        case .transactionInProgress: return !exchange.changes.isEmpty && exchange.hasToken
+        case .staleRead: return write != nil && !exchange.readsGlobalIndex
+        case .staleIndex: return write != nil && exchange.readsGlobalIndex
+        case .unprocessed: return request.parts.count > 1 && isSuccess
+        case .failedStatement: return request.operation == "BatchExecuteStatement" && isSuccess
+        case .reorderedBatch:
+            return request.operation == "BatchGetItem" && exchange.scannedCount > 1
+        case .shortPage:
+            return exchange.scannedCount > 0 && exchange.limit ?? .max > Self.smallLimit
+                && exchange.items.allSatisfy { $0 == nil }
+        case .emptyRecords: return request.operation == "GetRecords" && exchange.scannedCount > 0
+        case .replicatedWriteConflict:
+            return exchange.isOfStrongTable && request.isWrite && isSuccess
+                && request.operation.hasSuffix("Item")
+        case .error, .throttle, .delay, .transactionConflict, .expiredIterator: return isSuccess
+        // This effect belongs to a test, not to a request.
+        case .duplicateDelivery: return false
+        case .failover: return write != nil
+        case .activeActive:
+            return write != nil
+                && exchange.site.map { $0.statement != write?.site?.statement } ?? request.isWrite
+        case .partialTransaction:
+            return write?.request.isTransaction == true && write?.changes.count ?? 0 > 1
         }
+    }
+
+    /// The attributes of a read item from which a later unconditional write may be computed.
+    private static func probedAttributes(_ request: Request) -> [String] {
+        guard request.exchange.site != nil, request.exchange.error == nil,
+            let change = request.laterWrites.first(where: request.exchange.concerns),
+            change.part.condition == nil, change.before != .null, change.after != .null
+        else { return [] }
+        let members = (change.before.members ?? []).filter {
+            change.item.key[$0.name] == nil && $0.value.altered != nil
+        }
+        let changed = members.filter { change.after[$0.name] != $0.value && $0.value["S"] == nil }
+        let kept = members.filter { change.after[$0.name] == $0.value && change.part.kind == .put }
+        return (changed.prefix(2) + kept.prefix(2)).map(\.name)
+    }
+}
+
+extension Exchange {
+    /// Names the call site for people, and for coverage.
+    var place: String {
+        let key = self.items.first??.key
+        let site = self.site?.origin.text ?? key.map { KeyShape.pattern($0) }
+        return (site.map { $0 + " " } ?? "") + self.id.operation
+    }
+}
+
+extension JSONValue {
+    /// A slightly different attribute value of the same type; nil if there is no obvious one.
+    var altered: JSONValue? {
+        if let text = self["N"]?.string {
+            let other = Int32(text).map { "\(Int($0) + 1)" } ?? Double(text).map { "\($0 + 1)" }
+            return other.map { ["N": .string($0)] }
+        }
+        if let text = self["S"]?.string { return ["S": .string(text + "x")] }
+        if let flag = self["BOOL"]?.bool { return ["BOOL": .bool(!flag)] }
+        if let list = self["L"]?.array { return ["L": .array(list + [list.last ?? ["S": "x"]])] }
+        if let set = self["SS"]?.array { return ["SS": .array(set + ["another"])] }
+        guard var map = self["M"],
+            let member = map.members?.first(where: { $0.value.altered != nil })
+        else { return nil }
+        map[member.name] = member.value.altered
+        return ["M": map]
     }
 }

@@ -12,6 +12,8 @@ struct Run: Sendable {
         var message: String
         /// Whether the program itself raised an error, as opposed to a failed assertion.
         var isRaisedByProgram = false
+        /// The whole assertion or error, of which ``message`` is the first line.
+        var text: String?
     }
 
     var outcome = Outcome.passed
@@ -26,8 +28,38 @@ struct Run: Sendable {
     /// Whether requests beyond the recording's limits were passed on unrecorded.
     var isTruncated = false
     var nanoseconds: UInt64 = 0
+    /// Whether the test ended only after its usual timeout.
+    var isSlow = false
+    /// Whether a copy of a paused process ran the rest of the test.
+    var isFork = false
+    /// The number of requests on items before the test's body last changed or deleted a table.
+    var lastTableChange = 0
+    /// The tables by their numbers in ``RequestID`` and ``ItemID``.
+    var tableNames: [Int: String] = [:]
+    var calls: [ProgramCall] = []
+    /// What the test has printed, and its failure.
+    var log = ""
 
     var hasFailed: Bool { self.outcome != .passed && self.outcome != .skipped }
+
+    var hasTransactions: Bool { self.exchanges.contains(where: \.request.isTransaction) }
+
+    /// Why the run cannot be a baseline; nil if it can.
+    var problem: String? {
+        if case .failed(let failure) = self.outcome { return self.obstacle ?? failure.message }
+        return self.obstacle ?? (self.outcome == .hung ? "it did not end" : nil)
+    }
+
+    func call(of exchange: Exchange) -> ProgramCall? {
+        exchange.site?.call.flatMap { self.calls.indices.contains($0) ? self.calls[$0] : nil }
+    }
+
+    /// The later requests of the same call, among the next `limit` requests.
+    func restOfCall(after index: Int, limit: Int = .max) -> [Exchange] {
+        self.exchanges[(index + 1)...].prefix(limit).filter {
+            $0.isInCall(of: self.exchanges[index])
+        }
+    }
 
     func index(of id: RequestID) -> Int? { self.exchanges.firstIndex { $0.id == id } }
 }
@@ -45,19 +77,6 @@ struct RequestID: Codable, Hashable, Sendable {
 struct ItemID: Hashable, Sendable {
     var table: Int
     var key: [UInt8]
-}
-
-/// The line of the user's code that made a request.
-struct CallSite: Codable, Equatable, Sendable {
-    var file: String
-    var line: Int
-    var function: String
-    /// 0 for the program, 1 for a helper among the tests, and 2 for the test function itself.
-    var level: Int
-    /// The line of the test function that was executing; 0 in another thread.
-    var statement: Int
-
-    var text: String { "\(self.file):\(self.line)" }
 }
 
 enum Phase: String, JSONEnum { case setup, call, teardown }
@@ -78,14 +97,27 @@ struct Exchange: Sendable {
     var streamTable: String?
     /// The name of the error that the client got.
     var error: String?
-    var effect: RequestEffect?
+    var effect: Effect?
     /// For a retry, or a late write when it is applied: the index of the first attempt.
     var firstAttempt: Int?
     /// The writes that were applied.
     var changes: [Change] = []
     var unprocessed: [ItemID] = []
-    /// The number of items that a query or scan evaluated.
+    /// The number of items that a page evaluated, or the most that a batch got from one table.
     var scannedCount = 0
+    /// The ID that an SDK gives to all attempts of one request.
+    var invocation: [UInt8]?
+    var limit: Int?
+    var hasToken = false
+    var isCount = false
+    /// Whether the request is a scan or has a filter, so that any page can hold what it seeks.
+    var needsAllPages = false
+    /// The values of the cursors at which the page starts and ends, in a canonical order.
+    var startCursor: [String]?
+    var endCursor: [String]?
+    var readsGlobalIndex = false
+    var isOfGlobalTable = false
+    var isOfStrongTable = false
 
     struct Item: Sendable {
         var id: ItemID
@@ -106,7 +138,18 @@ struct Exchange: Sendable {
     var kind: String { self.id.operation + " " + self.id.shape }
 
     /// The kind with its call site, since different lines can send requests of one kind.
-    var role: String { self.kind + " " + (self.site?.text ?? "") }
+    var role: String { self.kind + " " + (self.site?.origin.text ?? "") }
+
+    /// Whether the code under test, which has this level, sent the request; nil includes all code.
+    func isOfProgram(at level: Int?) -> Bool {
+        level == nil || self.phase == .call && self.site?.level ?? 0 == level
+    }
+
+    /// Whether two requests of a run belong to one call, as far as the call sites show.
+    func isInCall(of other: Exchange) -> Bool {
+        self.phase == other.phase && self.site?.level == other.site?.level
+            && self.site?.call == other.site?.call
+    }
 
     /// Whether the request names the changed item, or is a query or scan that can include it.
     func concerns(_ change: Change) -> Bool {

@@ -14,6 +14,8 @@ struct ReplayFile: Codable, Sendable {
     var includesTestCode: Bool
     /// The value of `--like`.
     var like: String?
+    /// The classes that failed the exploration.
+    var failOn: [FindingClass]?
     var finding: Finding
 
     static func read(_ path: String) throws(UsageError) -> ReplayFile {
@@ -51,6 +53,7 @@ struct ReplayFile: Codable, Sendable {
         if effects.count > 1 { options += ["--budget", "10m"] }
         if self.isStrong { options += ["--consistency", "strong"] }
         if self.includesTestCode { options.append("--include-test-code") }
+        if !self.finding.class.isDamage { options += ["--fail-on", self.finding.class.rawValue] }
         if let like = self.like { options += ["--like", like] }
         if self.port != 0 { options += ["--port", "\(self.port)"] }
         let comment = [self.finding.location, self.finding.what].map {
@@ -110,22 +113,30 @@ enum FindingFiles {
             bytes = (try? TextFile(path, limit: self.limit))?.bytes ?? bytes
         }
         if bytes.last ?? 0x0A != 0x0A { bytes.append(0x0A) }
-        for line in Set(findings.map(\.fingerprint)).sorted() { bytes += (line + "\n").utf8 }
+        for line in Set(findings.flatMap(\.ownFingerprints)).sorted() {
+            bytes += (line + "\n").utf8
+        }
         try Files.write(bytes, to: path)
     }
 
-    /// Writes a replay file for each finding and note, and enters its path.
-    static func writeReplays(of report: inout Report, _ options: ExploreOptions, in folder: String)
-        throws(FileError)
-    {
-        for list in [\Report.findings, \.notes] as [WritableKeyPath<Report, [Finding]>] {
-            for (index, finding) in report[keyPath: list].enumerated() where finding.trial != nil {
-                let path = "\(folder)/\(finding.id).json"
-                let json = JSONValue(encoding: ReplayFile(finding, options))
-                try Files.write(Array((json.pretty() + "\n").utf8), to: path)
-                report[keyPath: list][index].replay = path
-            }
+    /// Writes a finding's log and replay file, and enters their paths.
+    static func write(
+        _ finding: inout Finding,
+        log: String,
+        _ options: ExploreOptions,
+        in folder: String
+    ) throws(FileError) {
+        let stem =
+            "\(folder)/\(finding.id)"
+            + (finding.isAccepted(by: options.accepted) ? "-accepted" : "")
+        if !log.isEmpty {
+            try Files.write(Array(Escape.output(log + "\n").utf8), to: stem + ".log")
+            finding.log = stem + ".log"
         }
+        guard finding.trial != nil else { return }
+        let json = JSONValue(encoding: ReplayFile(finding, options))
+        try Files.write(Array((json.pretty() + "\n").utf8), to: stem + ".json")
+        finding.replay = stem + ".json"
     }
 
     /// Writes a regression test for each finding unless it exists, and returns the paths.
@@ -133,7 +144,7 @@ enum FindingFiles {
         throws(FileError) -> [String]
     {
         var paths: [String] = []
-        for finding in findings {
+        for finding in findings where finding.trial != nil {
             // Beside the test that showed it, so that the same settings apply.
             let file = finding.test.map { String($0.prefix { $0 != ":" }) }
             let place = file.flatMap { Files.exists($0) ? Files.directory(of: $0) : nil } ?? folder
@@ -149,6 +160,7 @@ extension ReplayFile {
     init(_ finding: Finding, _ options: ExploreOptions) {
         (self.command, self.isStrong, self.port) = (options.command, options.isStrong, options.port)
         (self.includesTestCode, self.finding) = (options.includesTestCode, finding)
+        self.failOn = options.failingClasses
         self.like = options.emulator?.rawValue
     }
 }

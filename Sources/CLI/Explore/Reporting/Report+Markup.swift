@@ -42,6 +42,13 @@ extension Report {
 
     /// A page that needs no other file.
     var html: String {
+        func assertion(_ text: String) -> String {
+            let lines = text.split(separator: "\n").map { Escape.xml(String($0)) }
+            guard lines.count > 1 || text.count > 200 else { return "" }
+            return "<details><summary>The test's failure</summary>"
+                + "<pre>\(lines.joined(separator: "\n"))</pre></details>"
+        }
+        let untried = self.omissions + (self.coverage?.gapLines ?? [])
         func cards(_ findings: [Finding]) -> String {
             findings
                 .map { finding in
@@ -49,6 +56,7 @@ extension Report {
                         + "<h3>\(Escape.xml(finding.title))</h3>"
                         + "<code>\(Escape.xml(finding.location))</code>"
                         + finding.details.map { "<p>\(Escape.xml($0))</p>" }.joined()
+                        + assertion(finding.assertion ?? "")
                         + "</article>\n"
                 }
                 .joined()
@@ -79,12 +87,13 @@ extension Report {
             </style>
             <h1>\(Escape.xml(self.summary))</h1>
             <p><code>atoll explore -- \(Escape.xml(self.command.shellLine))</code></p>
+            <p>\(Escape.xml(self.coverage?.text ?? ""))</p>
             \(problem.map { "<pre>\($0.joined(separator: "\n"))</pre>" } ?? "")
             \(cards(self.findings))
             \(folded("Accepted findings", self.accepted))
             \(folded("Notes, which do not fail the run", self.notes))
-            \(self.notTried.isEmpty ? "" : "<h2>Not tried</h2>")
-            <ul>\(self.omissions.map { "<li>\(Escape.xml($0))</li>" }.joined())</ul>
+            \(untried.isEmpty ? "" : "<h2>Not tried</h2>")
+            <ul>\(untried.map { "<li>\(Escape.xml($0))</li>" }.joined())</ul>
             </html>
 
             """

@@ -1,4 +1,5 @@
 import CommandKit
+import Topology
 import UserText
 
 extension Finding {
@@ -14,13 +15,20 @@ extension Finding {
             let faults = injections.map { "\($0.effect.name) on \($0.target.operation)" }
             lines.append("It takes two faults: \(faults.joined(separator: " and ")).")
         }
+        if let stack = self.stack, stack.count > 1 {
+            let frames = stack.prefix(5).map {
+                Escape.terminal("\($0.function) (\($0.text))", max: 200)
+            }
+            lines.append("Stack: " + frames.joined(separator: " < "))
+        }
         if self.tests.count > 1 {
             let others = self.tests.dropFirst().map { Escape.terminal($0, max: 200) }
             lines.append("Also in: \(NameList.text(others, max: 3))")
         }
+        if let log = self.log { lines.append("Log:     \(Escape.shell(log))") }
         guard let replay = self.replay.map(Escape.shell) else { return lines }
         let strong =
-            self.effect?.isMultiRegion == true ? "  (to test MRSC, add --consistency strong)" : ""
+            self.suggestsStrongTables == true ? "  (to test MRSC, add --consistency strong)" : ""
         return lines + ["Replay:  atoll explore --replay \(replay)\(strong)"]
     }
 }
@@ -57,15 +65,20 @@ extension Report {
         }
         if !self.notes.isEmpty {
             var lines = ["Notes, which do not fail the run:"]
-            for note in self.notes.prefix(Self.notesMax) {
+            // Every class gets some lines, so that frequent notes do not hide rare ones.
+            let perClass = max(2, Self.notesMax / Set(self.notes.map(\.class)).count)
+            let shown = FindingClass.allCases.flatMap { kind in
+                self.notes.filter { $0.class == kind }.prefix(perClass)
+            }
+            for note in shown {
                 let line =
-                    note.class == .flaky
-                    ? "\(note.title)\n    \(note.what)"
+                    note.effect == nil
+                    ? "\(note.title)  \(note.what.prefix(120))"
                     : "\(note.class.rawValue)  \(note.effect?.name ?? "")  \(note.location)"
                 lines.append("  " + line)
             }
-            if self.notes.count > Self.notesMax {
-                lines.append("  and \(self.notes.count - Self.notesMax) more in the report")
+            if self.notes.count > shown.count {
+                lines.append("  and \(self.notes.count - shown.count) more in the report")
             }
             blocks.append(lines.joined(separator: "\n"))
         }
@@ -74,17 +87,35 @@ extension Report {
                 (["Not tried:"] + self.omissions.map { "  " + $0 }).joined(separator: "\n")
             )
         }
+        var end = ""
+        if let coverage = self.coverage {
+            let rest = coverage.gaps.count - Self.notesMax
+            let gaps =
+                coverage.gapLines.prefix(Self.notesMax)
+                + (rest > 0 ? ["and \(rest) more in the report"] : [])
+            end = ([coverage.text] + gaps).joined(separator: "\n  ") + "\n"
+        }
+        if self.canResume { end += "Run the same command again to continue.\n" }
         let paint =
             self.verdict == .pass ? style.green : self.verdict == .fail ? style.red : style.yellow
-        blocks.append(paint(self.summary) + (page.map { "\nReport: \($0)" } ?? ""))
+        blocks.append(end + paint(self.summary) + (page.map { "\nReport: \($0)" } ?? ""))
         return blocks.joined(separator: "\n\n") + "\n"
     }
 
     /// Workflow commands with which GitHub Actions marks each call site.
     var annotations: String {
-        self.findings
+        // GitHub reads relative paths from the root of the repository.
+        let here = Files.withoutLinks(".") + "/"
+        let root =
+            ClientEnvironment.current["GITHUB_WORKSPACE"].map { Files.withoutLinks($0) + "/" }
+            ?? here
+        func path(_ file: String) -> String {
+            let whole = Files.withoutLinks(file.hasPrefix("/") ? file : here + file)
+            return whole.hasPrefix(root) ? String(whole.dropFirst(root.count)) : file
+        }
+        return self.findings
             .map { finding in
-                let place = finding.file.map {
+                let place = finding.file.map(path).map {
                     "file=\(Escape.annotation($0, isProperty: true)),line=\(finding.line ?? 1),"
                 }
                 let message = ([finding.location] + finding.details).joined(separator: "\n")

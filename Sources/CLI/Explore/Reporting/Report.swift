@@ -36,6 +36,8 @@ struct Report: Codable, Sendable {
     /// The trials whose faults took place, and all runs including confirmations.
     var trials = 0
     var runs = 0
+    /// The trials that shared the setup of their test with others.
+    var forkedTrials = 0
     /// The trials that the budget or an interrupt has cut off.
     var trialsLeft = 0
     var findings: [Finding] = []
@@ -43,9 +45,16 @@ struct Report: Codable, Sendable {
     var notes: [Finding] = []
     var notTried: [Omission] = []
     var problem: Problem?
+    /// Nil for a replay, and if the command could not be explored.
+    var coverage: Coverage?
+    /// Whether the same command would continue this exploration.
+    var canResume = false
+    /// The classes that fail the run.
+    var failOn: [FindingClass]
 
     init(_ options: ExploreOptions) {
         (self.command, self.seed) = (options.command, options.seed)
+        self.failOn = options.failingClasses
         self.consistency = options.isStrong ? "strong" : "eventual"
     }
 
@@ -53,18 +62,27 @@ struct Report: Codable, Sendable {
         [.pass: ExitCode.done, .fail: ExitCode.failed][self.verdict] ?? ExitCode.undecided
     }
 
-    /// Adds a finding or note, or only its test if its group is present.
-    mutating func add(_ finding: Finding, onlyIfKnown: Bool = false) {
-        let list: WritableKeyPath<Report, [Finding]> =
-            finding.class.isFinding ? \.findings : \.notes
+    func fails(_ finding: Finding) -> Bool { self.failOn.contains(finding.class) }
+
+    func has(_ finding: Finding, accepting accepted: Set<String>) -> Bool {
+        let group = finding.group
+        return self[keyPath: self.list(for: finding, accepted)].contains { $0.group == group }
+    }
+
+    /// Adds a finding or note, or merges it into its group.
+    ///
+    /// An accepted finding never merges with a new one, which it would hide.
+    mutating func add(_ finding: Finding, accepting accepted: Set<String>) {
+        let list = self.list(for: finding, accepted)
         guard let index = self[keyPath: list].firstIndex(where: { $0.group == finding.group })
-        else {
-            if !onlyIfKnown { self[keyPath: list].append(finding) }
-            return
-        }
-        self[keyPath: list][index].tests += finding.tests.filter {
-            [tests = self[keyPath: list][index].tests] in !tests.contains($0)
-        }
+        else { return self[keyPath: list].append(finding) }
+        self[keyPath: list][index].merge(finding)
+    }
+
+    private func list(for finding: Finding, _ accepted: Set<String>) -> WritableKeyPath<
+        Report, [Finding]
+    > {
+        !self.fails(finding) ? \.notes : finding.isAccepted(by: accepted) ? \.accepted : \.findings
     }
 
     mutating func skip(_ count: Int, _ unit: String, _ reason: String) {
@@ -76,35 +94,40 @@ struct Report: Codable, Sendable {
         }
     }
 
-    /// Ranks data loss first, and drops what it implies at the same call site.
+    /// Ranks data loss first, and merges into it what it implies at the same call site.
     mutating func finish(seconds: Double) {
-        func cause(_ finding: Finding) -> String {
-            "\(finding.fingerprint.drop { $0 != " " }) \(finding.line ?? 0)"
+        func rank(_ one: Finding) -> (Int, String, Int, String) {
+            (
+                FindingClass.allCases.firstIndex(of: one.class) ?? 0, one.file ?? "", one.line ?? 0,
+                one.group
+            )
         }
-        let losses = Set(self.findings.filter { $0.class == .dataLoss }.map(cause))
-        func ranked(_ findings: [Finding]) -> [Finding] {
-            func rank(_ one: Finding) -> (Int, String, Int, String) {
-                (
-                    FindingClass.allCases.firstIndex(of: one.class) ?? 0, one.file ?? "",
-                    one.line ?? 0, one.group
-                )
+        for list in [\.findings, \.accepted, \.notes] as [WritableKeyPath<Report, [Finding]>] {
+            var ranked: [Finding] = []
+            for finding in self[keyPath: list].sorted(by: { rank($0) < rank($1) }) {
+                let loss = ranked.firstIndex { $0.class == .dataLoss && $0.cause == finding.cause }
+                if let loss { ranked[loss].merge(finding) } else { ranked.append(finding) }
             }
-            return findings.filter { $0.class == .dataLoss || !losses.contains(cause($0)) }
-                .sorted { rank($0) < rank($1) }
+            self[keyPath: list] = ranked
         }
-        (self.findings, self.notes, self.seconds) = (
-            ranked(self.findings), ranked(self.notes), seconds
-        )
-        self.accept([])
+        let causes = Set((self.findings + self.accepted).map(\.cause))
+        self.notes.removeAll { causes.contains($0.cause) }
+        if self.problem == nil,
+            let note = self.notes.first(where: { $0.class == .flaky && $0.trial != nil })
+        {
+            self.problem = Problem(
+                ClusterError(
+                    "a finding could not be confirmed: \(note.location)",
+                    hint: "Read its flaky note in the report, and make that test repeatable."
+                )
+            )
+        }
+        self.seconds = seconds
+        self.decide()
     }
 
-    /// Sets aside the findings with these fingerprints, and decides the verdict.
-    mutating func accept(_ fingerprints: Set<String>) {
-        self.accepted += self.findings.filter { fingerprints.contains($0.fingerprint) }
-        self.findings.removeAll { fingerprints.contains($0.fingerprint) }
-        let isCutShort =
-            self.isInterrupted
-            || self.trials == 0 && self.trialsLeft > 0
+    mutating func decide() {
+        let isCutShort = self.isInterrupted || self.coverage?.isComplete == false
         self.verdict =
             !self.findings.isEmpty
             ? .fail : self.problem != nil || isCutShort ? .inconclusive : .pass

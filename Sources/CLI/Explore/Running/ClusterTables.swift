@@ -11,7 +11,10 @@ import JSON
         var table: String
     }
 
-    private struct Contents {
+    /// The tables at some time, with their items.
+    typealias Snapshot = [Name: Contents]
+
+    struct Contents {
         var keyNames: [String]
         var items: [JSONValue]
     }
@@ -23,8 +26,6 @@ import JSON
     private var state: ClusterState
     private let emulator: Emulator?
     let pool: ConnectionPool
-    /// The tables that existed before the first test, which every trial starts with.
-    private var kept: [Name: Contents] = [:]
     /// The replicas that exploration has added to each table.
     private(set) var added: [Name: [String]] = [:]
 
@@ -116,21 +117,20 @@ import JSON
 
     // MARK: A clean state
 
-    /// Remembers the tables that exist now, for ``reset(keeping:)``.
-    func keepExisting() async throws(ClusterError) {
-        self.kept = [:]
+    func snapshot() async throws(ClusterError) -> Snapshot {
+        var kept: Snapshot = [:]
         for name in try await self.names() where !self.isAdded(name) {
             let keyNames = try await self.describe(name).keyNames
-            self.kept[name] = Contents(keyNames: keyNames, items: try await self.scan(name))
+            kept[name] = Contents(keyNames: keyNames, items: try await self.scan(name))
         }
+        return kept
     }
 
-    /// Deletes every table, or restores the kept ones; returns false if one of those is gone.
+    /// Restores a snapshot's items and deletes other tables; returns false if a table is gone.
     @discardableResult
-    func reset(keeping isKeeping: Bool) async throws(ClusterError) -> Bool {
-        if !isKeeping { self.kept = [:] }
+    func reset(to kept: Snapshot) async throws(ClusterError) -> Bool {
         var (names, attemptsLeft) = (try await self.names(), 10)
-        while case let extra = names.filter({ !self.isKept($0) }), !extra.isEmpty {
+        while case let extra = names.filter({ !self.isKept($0, in: kept) }), !extra.isEmpty {
             attemptsLeft -= 1
             for name in extra {
                 do throws(ClusterError) {
@@ -142,9 +142,9 @@ import JSON
             }
             names = try await self.names()
         }
-        self.added = self.added.filter { self.kept[$0.key] != nil }
-        guard self.kept.keys.allSatisfy(names.contains) else { return false }
-        for (name, contents) in self.kept { try await self.restore(contents, of: name) }
+        self.added = self.added.filter { kept[$0.key] != nil }
+        guard kept.keys.allSatisfy(names.contains) else { return false }
+        for (name, contents) in kept { try await self.restore(contents, of: name) }
         return true
     }
 
@@ -152,9 +152,9 @@ import JSON
         self.added.contains { $0.key.table == name.table && $0.value.contains(name.region) }
     }
 
-    private func isKept(_ name: Name) -> Bool {
-        self.kept[name] != nil
-            || self.isAdded(name) && self.kept.keys.contains { $0.table == name.table }
+    private func isKept(_ name: Name, in kept: Snapshot) -> Bool {
+        kept[name] != nil
+            || self.isAdded(name) && kept.keys.contains { $0.table == name.table }
     }
 
     private func makeDeletable(_ name: Name) async throws(ClusterError) {

@@ -19,15 +19,18 @@ import TemporaryClusters
         var isControlRun = false
         /// Makes every table an MRSC table when it is first used.
         var isStrong = false
+        /// The level of the code under test.
+        var level: Int?
+        /// The tables of the baseline, by number.
+        var tableNames: [Int: String] = [:]
+
+        init(like baseline: Run? = nil, level: Int? = nil) {
+            (self.tableNames, self.level) = (baseline?.tableNames ?? [:], level)
+        }
     }
 
-    private struct Table {
-        var number: Int
-        var keyNames: [String]
-    }
-
-    private static let exchangesMax = 5_000
-    private static let imageBytesMax = 32 << 20
+    /// An SDK that retries more often than this outlasts a persistent error.
+    private static let persistentErrorsMax = 12
     private static let delayMilliseconds: UInt64 = 100
 
     private let settings: Settings
@@ -36,16 +39,13 @@ import TemporaryClusters
     private let loop: EventLoop
     private let split: RegionSplit
     private let turnstile = Turnstile()
+    private let tokenSalt = UInt64.random(in: 0...UInt64.max)
 
-    private var run = Run()
-    private var phase = Phase.call
-    private var known: [ClusterTables.Name: Table] = [:]
-    private var tableCount = 0
-    private var streamTable: String?
-    private var occurrences: [String: Int] = [:]
-    private var imageBytes = 0
-    /// The first attempts of the requests whose latest attempt got an injected error, by digest.
-    private var awaitedRetries: [UInt64: Int] = [:]
+    private(set) var recorder: RequestRecorder
+    private var run: Run {
+        get { self.recorder.run }
+        _modify { yield &self.recorder.run }
+    }
     private var lateWrites: [(request: ProxyRequest, index: Int, isOvertaken: Bool)] = []
     /// Whether tables are made global, and the request since which the standby serves.
     private var isSplit = false
@@ -54,7 +54,14 @@ import TemporaryClusters
     private var isFinished = false
     private var failure: ClusterError?
 
-    init(_ settings: Settings, _ cluster: RunCluster, _ tables: ClusterTables, on loop: EventLoop) {
+    init(
+        _ settings: Settings,
+        _ cluster: RunCluster,
+        _ tables: ClusterTables,
+        _ recorder: RequestRecorder,
+        on loop: EventLoop
+    ) {
+        self.recorder = recorder
         (self.settings, self.cluster, self.tables, self.loop) = (settings, cluster, tables, loop)
         self.split = RegionSplit(cluster, tables)
     }
@@ -63,7 +70,7 @@ import TemporaryClusters
         await self.turnstile.enter()
         defer { self.turnstile.leave() }
         if phase == .teardown { await self.settle() }
-        self.phase = phase
+        self.recorder.phase = phase
     }
 
     /// Ends all faults and returns the record; throws if the cluster has failed.
@@ -76,7 +83,8 @@ import TemporaryClusters
 
     func respond(to request: ProxyRequest) async -> ProxyResponse? {
         if request.path == Emulator.resetPath {
-            for name in self.known.keys { await self.forget(name) }
+            self.noteTableChange()
+            for name in self.recorder.tables.keys { await self.forget(name) }
         }
         guard let operation = request.operation, let body = try? JSONValue(parsing: request.body)
         else { return await self.forward(request) }
@@ -87,7 +95,7 @@ import TemporaryClusters
         let (response, isDelayed) =
             summary.parts.isEmpty && operation != "GetRecords"
             ? (await self.manage(request, operation, names.first), false)
-            : await self.intercept(request, summary, names)
+            : await self.intercept(request, summary, body, names)
         self.turnstile.leave()
         if isDelayed { await self.loop.sleep(milliseconds: Self.delayMilliseconds) }
         return response
@@ -96,14 +104,28 @@ import TemporaryClusters
     private func forward(
         _ request: ProxyRequest,
         to region: String? = nil,
-        effect: RequestEffect? = nil
+        query: String? = nil,
+        body: JSONValue? = nil
     )
         async -> ProxyResponse?
     {
         // The program of a run that is over must not change the next run's tables.
         guard !self.isFinished else { return nil }
+        var (body, region) = (body, region)
+        if request.operation?.hasPrefix("TransactWrite") == true
+            || request.operation == "ExecuteTransaction",
+            var json = try? JSONValue(parsing: request.body),
+            let token = json["ClientRequestToken"]?.string,
+            (1...36).contains(token.count)
+        {
+            // The cluster would take a token of an earlier run for a retry, and write nothing.
+            let hash = XXHash64.hash(Array("\(self.tokenSalt) \(token)".utf8))
+            json["ClientRequestToken"] = .string("\(hash)")
+            body = json
+        }
+        if body != nil { region = region ?? self.tables.home(of: request) }
         return await self.tables.pool.send(
-            request.forwarded(query: effect.map { "\(RequestEffect.parameter)=\($0.rawValue)" }),
+            request.forwarded(query: query, body: body),
             to: region.map { self.tables.region(for: $0).port } ?? self.tables.homePort,
             keepsAlive: request.message.keepsAlive
         )
@@ -115,9 +137,11 @@ import TemporaryClusters
     private func manage(_ request: ProxyRequest, _ operation: String, _ name: ClusterTables.Name?)
         async -> ProxyResponse?
     {
+        let isUndoable = ["Describe", "List", "CreateTable"].contains(where: operation.hasPrefix)
+        if !isUndoable { self.noteTableChange() }
         guard let name else { return await self.forward(request) }
-        if operation == "GetShardIterator" { self.streamTable = name.table }
-        if operation == "DeleteTable", self.known[name] != nil { await self.forget(name) }
+        if operation == "GetShardIterator" { self.recorder.streamTable = name.table }
+        if operation == "DeleteTable", self.recorder.tables[name] != nil { await self.forget(name) }
         let response = await self.forward(request)
         if name.region != request.signedRegion || operation == "UpdateTable" {
             self.tables.reloadRegions()
@@ -131,22 +155,35 @@ import TemporaryClusters
         return ProxyResponse(["Table": table])
     }
 
+    private func noteTableChange() {
+        if self.recorder.phase == .call { self.run.lastTableChange = self.run.exchanges.count }
+    }
+
     /// Prepares for the deletion of a table by the program.
     private func forget(_ name: ClusterTables.Name) async {
         await self.settle()
         await self.tables.removeReplicas(of: name)
         self.split.forget(name)
-        self.known[name] = nil
+        self.recorder.tables[name] = nil
     }
 
     /// Learns the keys of tables, and makes them global if the run calls for that.
     private func prepare(_ names: [ClusterTables.Name]) async {
         for name in names {
-            if self.known[name] == nil, let description = try? await self.tables.describe(name) {
-                self.known[name] = Table(number: self.tableCount, keyNames: description.keyNames)
-                self.tableCount += 1
+            if self.recorder.tables[name] == nil,
+                let description = try? await self.tables.describe(name)
+            {
+                let isGlobal =
+                    self.tables.added[name] == nil
+                    && description.replicaRegions.contains { $0 != name.region }
+                self.recorder.add(
+                    name,
+                    description,
+                    isGlobal: isGlobal,
+                    usualNames: self.settings.tableNames
+                )
             }
-            guard self.known[name] != nil, self.isSplit || self.settings.isStrong,
+            guard self.recorder.tables[name] != nil, self.isSplit || self.settings.isStrong,
                 self.run.obstacle == nil
             else { continue }
             do throws(ClusterError) {
@@ -167,7 +204,11 @@ import TemporaryClusters
                 let report = try await self.cluster.call(SupervisorAPI.heal, .init { $0.id = id })
                 if report.healed.first?.requests?.hitCount != 0 { self.run.hits.insert(injection) }
             }
-            if self.settings.injections.isEmpty, !self.run.hasTriggers, !self.known.isEmpty {
+            if self.settings.injections.isEmpty, !self.run.hasTriggers,
+                self.recorder.tables.values.contains(where: {
+                    $0.description["LatestStreamArn"] != nil
+                })
+            {
                 let triggers = try await self.cluster.call(SupervisorAPI.triggers).triggers
                 self.run.hasTriggers = !triggers.isEmpty
             }
@@ -189,67 +230,51 @@ import TemporaryClusters
     private func intercept(
         _ request: ProxyRequest,
         _ summary: RequestSummary,
+        _ body: JSONValue,
         _ names: [ClusterTables.Name]
     ) async -> (ProxyResponse?, isDelayed: Bool) {
         await self.prepare(names)
-        if self.run.exchanges.count >= Self.exchangesMax || self.imageBytes > Self.imageBytesMax {
-            self.run.isTruncated = true
+        var exchange = self.recorder.identify(
+            request,
+            summary,
+            body,
+            home: self.tables.home(of: request)
+        )
+        if self.settings.isStrong { exchange.isOfStrongTable = true }
+        let isTarget = self.settings.injections.contains { $0.target == exchange.id }
+        guard self.recorder.admits(exchange, isTarget: isTarget) else {
             return (await self.forward(request, to: self.divertedRegion(request, names)), false)
         }
-        var exchange = self.identify(request, summary)
         let index = self.run.exchanges.count
-        let injection = exchange.firstAttempt == nil ? await self.begin(exchange, names) : nil
-        var effect: RequestEffect?
-        if case .request(let single) = injection?.effect { effect = single }
+        let injection =
+            exchange.firstAttempt == nil
+            ? await self.begin(exchange, names) : self.injection(forRetry: exchange)
         let region = self.divertedRegion(request, names)
-        // The proxy delays responses and writes itself, because it knows what comes next.
-        let asked = effect == .lateWrite ? .error : effect == .delay ? nil : effect
-        let response = await self.execute(request, &exchange, in: region, effect: asked)
-        if let injection, response?.isFaulted == true || effect == .delay {
-            exchange.effect = effect
+        let response = await self.execute(request, &exchange, in: region, with: injection)
+        if let injection, exchange.effect != nil {
             self.run.hits.insert(injection)
-            if exchange.error != nil { self.awaitedRetries[exchange.digest] = index }
+            if exchange.error != nil {
+                self.recorder.awaitedRetries[exchange.digest] = exchange.firstAttempt ?? index
+            }
         }
         self.run.exchanges.append(exchange)
         await self.landLateWrites(after: exchange)
         if exchange.effect == .lateWrite {
             self.lateWrites.append((request, index, injection?.isOvertaken == true))
         }
-        return (response, effect == .delay)
+        return (response, exchange.effect == .delay)
     }
 
-    private func identify(_ request: ProxyRequest, _ summary: RequestSummary) -> Exchange {
-        let home = self.tables.home(of: request)
-        let tables = summary.parts.map { self.known[.init(region: home, table: $0.table)] }
-        let shapes = zip(summary.parts, tables).map { part, table in
-            [
-                part.kind.rawValue, "t\(table?.number ?? -1)", part.index, part.update,
-                part.condition,
-            ]
-            .compactMap { $0 }.joined(separator: " ")
-        }
-        let shape = Set(shapes).sorted().joined(separator: "; ")
-        var exchange = Exchange(
-            id: RequestID(operation: summary.operation, shape: shape, occurrence: 0),
-            request: summary,
-            digest: XXHash64.hash(Array(summary.operation.utf8) + request.body),
-            phase: self.phase,
-            site: request.site,
-            region: home
-        )
-        exchange.items = zip(summary.parts, tables).map { part, table in
-            guard let table, part.index == nil, let key = part.attributes.key(table.keyNames)
-            else { return nil }
-            return Exchange.Item(id: ItemID(table: table.number, key: key.serialized()), key: key)
-        }
-        if summary.parts.isEmpty { exchange.streamTable = self.streamTable }
-        if let first = self.awaitedRetries.removeValue(forKey: exchange.digest) {
-            (exchange.id, exchange.firstAttempt) = (self.run.exchanges[first].id, first)
-        } else {
-            exchange.id.occurrence = self.occurrences[exchange.kind, default: 0]
-            self.occurrences[exchange.kind] = exchange.id.occurrence + 1
-        }
-        return exchange
+    /// The fault that goes on to hit a retry of its target.
+    private func injection(forRetry retry: Exchange) -> Injection? {
+        guard let first = retry.firstAttempt,
+            let injection = self.run.hits.first(where: { $0.target == retry.id })
+        else { return nil }
+        let attempts = self.run.exchanges[first...].count { $0.id == retry.id }
+        if injection.effect == .transactionInProgress { return attempts == 1 ? injection : nil }
+        let isOfSDK = retry.invocation == self.run.exchanges[first].invocation
+        return injection.variant == .persistent && isOfSDK && attempts < Self.persistentErrorsMax
+            ? injection : nil
     }
 
     /// Starts the faults that begin with this request, and returns the one that it is to carry.
@@ -259,7 +284,7 @@ import TemporaryClusters
             await self.prepare(names)
         }
         guard !self.settings.isControlRun else { return nil }
-        let duplicate = Effect.request(.duplicateDelivery)
+        let duplicate = Effect.duplicateDelivery
         let injections = self.settings.injections
         // A trigger can run at any time, so this fault lasts from the first request on.
         if self.run.exchanges.isEmpty,
@@ -277,10 +302,24 @@ import TemporaryClusters
         guard let injection else { return nil }
         guard injection.effect.isMultiRegion else { return injection }
         if self.isSplit {
+            if injection.effect == .partialTransaction {
+                await self.deliverFirstWrite(of: injection.heldFrom)
+            }
             self.diversion = (injection.effect, exchange.site?.statement)
             self.run.hits.insert(injection)
         }
         return nil
+    }
+
+    private func deliverFirstWrite(of id: RequestID?) async {
+        guard let index = id.flatMap(self.run.index),
+            let change = self.run.exchanges[index].changes.first(where: {
+                $0.isHeld && $0.before != $0.after
+            })
+        else { return }
+        do throws(ClusterError) { try await self.split.deliverNext(of: change.part.table) } catch {
+            self.failure = error
+        }
     }
 
     /// The standby region, if it serves this request.
@@ -302,13 +341,13 @@ import TemporaryClusters
         _ request: ProxyRequest,
         _ exchange: inout Exchange,
         in region: String?,
-        effect: RequestEffect?
+        with injection: Injection?
     ) async -> ProxyResponse? {
         let home = self.tables.home(of: request)
         exchange.region = region ?? home
         var changes: [Exchange.Change] = []
         for case (let part, let item?) in zip(exchange.request.parts, exchange.items)
-        where part.kind.isWrite {
+        where part.kind.isWrite && injection?.effect != .error {
             let image = await self.tables.item(
                 item.key,
                 .init(region: exchange.region, table: part.table)
@@ -318,29 +357,48 @@ import TemporaryClusters
                 .init(item: item, part: part, before: image, after: image, isHeld: isHeld)
             )
         }
-        let response = await self.forward(request, to: region, effect: effect)
-        let json = response?.json ?? .null
-        exchange.error = response?.status == 200 ? nil : json.errorName ?? "no response"
-        exchange.scannedCount = json["ScannedCount"]?.int ?? json.list("Items").count
-        let rest: JSONValue = ["RequestItems": json["UnprocessedItems"] ?? [:]]
-        let unprocessed = RequestSummary(operation: "BatchWriteItem", body: rest).parts
-        let isApplied =
-            exchange.error == nil || effect == .lostResponse && response?.isFaulted == true
-        for var change in changes where isApplied {
-            let keyNames = (change.item.key.members ?? []).map(\.name)
-            let isUnprocessed = unprocessed.contains {
-                $0.table == change.part.table && $0.attributes.key(keyNames) == change.item.key
-            }
-            guard !isUnprocessed else {
-                exchange.unprocessed.append(change.item.id)
-                continue
-            }
+        let response = await self.send(request, exchange, to: region, with: injection)
+        if response?.isFaulted == true, let injection { exchange.effect = injection.effect }
+        exchange.record(response)
+        let isUnconfirmed =
+            exchange.effect == .lostResponse
+            || exchange.effect == .transactionInProgress && exchange.firstAttempt == nil
+        for var change in changes
+        where (exchange.error == nil || isUnconfirmed)
+            && !exchange.unprocessed.contains(change.item.id)
+        {
             let name = ClusterTables.Name(region: exchange.region, table: change.part.table)
             change.after = await self.tables.item(change.item.key, name)
-            self.imageBytes += change.before.serialized().count + change.after.serialized().count
+            self.recorder.imageBytes +=
+                change.before.serialized().count + change.after.serialized().count
             exchange.changes.append(change)
         }
         return response
+    }
+
+    private func send(
+        _ request: ProxyRequest,
+        _ exchange: Exchange,
+        to region: String?,
+        with injection: Injection?
+    ) async -> ProxyResponse? {
+        guard let injection else { return await self.forward(request, to: region) }
+        let name = ClusterTables.Name(
+            region: exchange.region,
+            table: exchange.request.parts.first?.table ?? ""
+        )
+        let earlier = injection.effect.kind == .staleData ? self.run.exchanges : []
+        return await FaultedSend(
+            body: (try? JSONValue(parsing: request.body)) ?? [:],
+            exchange: exchange,
+            table: self.recorder.tables[name]?.description,
+            recentWrites: earlier.filter { $0.isOfProgram(at: self.settings.level) }.flatMap(
+                \.changes
+            )
+            .filter { $0.before != $0.after && exchange.concerns($0) }
+        ) { query, body in
+            await self.forward(request, to: region, query: query, body: body)
+        }.response(with: injection)
     }
 
     /// Applies the late writes that have waited for this request.
@@ -365,7 +423,7 @@ import TemporaryClusters
     private func land(_ request: ProxyRequest, _ index: Int) async {
         var exchange = self.run.exchanges[index]
         exchange.firstAttempt = index
-        _ = await self.execute(request, &exchange, in: nil, effect: nil)
+        _ = await self.execute(request, &exchange, in: nil, with: nil)
         // The client never sees the result.
         exchange.error = nil
         self.run.exchanges.append(exchange)

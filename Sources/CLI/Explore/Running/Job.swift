@@ -8,10 +8,26 @@ import Topology
 @MainLoop final class Job {
     /// What the first start of the command has shown.
     enum Suite {
-        case tests([String], unsupported: [String])
+        case tests(TestProgram.Collection)
         /// The command is no pytest with the plugin, and this was its first run.
         case command(Run)
     }
+
+    struct Timeout {
+        var usual: UInt64
+        /// The further time in which a run counts as slow instead of hung.
+        var grace: UInt64 = 0
+    }
+
+    /// A paused test, with the state from which each of its forks starts.
+    private struct Checkpoint {
+        var test: String
+        var recorder: RequestRecorder
+        var tables: ClusterTables.Snapshot
+    }
+
+    /// A shorter test runs again faster than a process with boto3 forks.
+    private static let forkCost: UInt64 = 100_000_000
 
     /// The regions of `pytest --atoll`, without latency because trials hold replication back.
     private static let topology = """
@@ -37,6 +53,21 @@ import Topology
     /// Whether the next run needs a new process, because this one's state is in doubt.
     var needsRestart = false
     private var isInterrupted = false
+    /// The tables that existed before the first test, which every run starts with.
+    private var initialTables: ClusterTables.Snapshot = [:]
+    private var checkpoint: Checkpoint?
+    /// Whether a test's forks behave like its first run; absent until that has been tried.
+    private var canFork: [String?: Bool] = [:]
+    private var keepsSession = true
+    /// The tests that pass only once in a process.
+    private var singleUseTests: Set<String> = []
+    /// Whether the process has run a test, which may have left state behind.
+    private var isUsed = false
+    /// How many more failing tests may cause a restart in vain.
+    private var restartsLeft = 2
+    /// The test whose trials this job should continue with, since they can share its setup.
+    var latestTrialTest: String?
+    var trialRunCount = 0
 
     init(_ options: ExploreOptions, on loop: EventLoop) async throws(ClusterError) {
         (self.options, self.loop) = (options, loop)
@@ -61,8 +92,6 @@ import Topology
         self.proxy.handler = { [unowned self] in await self.respond(to: $0) }
     }
 
-    var output: [String] { self.program.output(lines: 20) }
-
     func interrupt() {
         self.isInterrupted = true
         self.program.terminate()
@@ -70,6 +99,7 @@ import Topology
 
     /// Returns the list of requests that only `--like` has accepted.
     func stop() async -> String {
+        if !self.isInterrupted { try? await self.resumePausedTest() }
         await self.program.stop()
         self.proxy.close()
         self.proxy.handler = { _ in nil }
@@ -81,56 +111,163 @@ import Topology
     func discover() async throws(ClusterError) -> Suite {
         let start = self.loop.now
         let interceptor = try await self.launch(.init())
-        let event = await self.program.nextEvent(timeout: self.options.baselineTimeout)
-        guard case .collected(let tests, let unsupported) = event else {
+        let event = await self.program.nextEvent(timeout: self.options.baselineTimeout.usual)
+        guard case .collected(let collection) = event else {
             return .command(try await self.finish(interceptor, event, since: start))
         }
         _ = try await interceptor.finish()
-        try await self.tables.keepExisting()
-        return .tests(tests, unsupported: unsupported)
+        self.initialTables = try await self.tables.snapshot()
+        return .tests(collection)
     }
 
-    /// Runs a test after the given others, or the whole command if `test` is nil.
+    /// Runs a test without faults, and again in a new process if earlier runs may have broken it.
+    func firstRun(of test: String) async throws(ClusterError) -> Run {
+        let (wasUsed, timeout) = (self.isUsed, self.options.firstRunTimeout)
+        let run = try await self.run(test, .init(), timeout: timeout)
+        guard case .failed = run.outcome, wasUsed, self.restartsLeft > 0 else { return run }
+        self.needsRestart = true
+        let again = try await self.run(test, .init(), timeout: timeout)
+        if again.hasFailed { self.restartsLeft -= 1 } else { self.keepsSession = false }
+        return again
+    }
+
+    /// Repeats a passing run with a new setup, which shows the values that vary by themselves.
+    func secondRun(of test: String?, first: Run, level: Int?) async throws(ClusterError) -> Run {
+        let (settings, timeout) = (
+            Interceptor.Settings(like: first, level: level), self.options.baselineTimeout
+        )
+        let run = try await self.run(test, settings, forkingLike: first, timeout: timeout)
+        guard run.hasFailed, let test else { return run }
+        self.stopForking(test)
+        (self.needsRestart, self.keepsSession) = (true, false)
+        let fresh = try await self.run(test, settings, timeout: timeout)
+        if try await self.run(test, settings, timeout: timeout).hasFailed {
+            self.singleUseTests.insert(test)
+        }
+        return fresh
+    }
+
+    /// Runs a test, or the whole command if `test` is nil; with a baseline, in a fork if possible.
     func run(
         _ test: String?,
-        after others: [String] = [],
-        _ settings: Interceptor.Settings = .init(),
-        timeout: UInt64
+        _ settings: Interceptor.Settings,
+        forkingLike baseline: Run? = nil,
+        timeout: Timeout
     ) async throws(ClusterError) -> Run {
-        guard let test else {
-            let interceptor = try await self.launch(settings)
-            let start = self.loop.now
-            return try await self.finish(
-                interceptor,
-                await self.program.nextEvent(timeout: timeout),
-                since: start
-            )
+        guard let test else { return try await self.wait(for: self.launch(settings), timeout) }
+        if let baseline, try await self.pause(test, like: baseline, level: settings.level),
+            let run = try await self.fork(settings, timeout)
+        {
+            return run
         }
-        let isUsable = self.program.isRunning && !self.needsRestart
-        if try await !(isUsable ? self.tables.reset(keeping: true) : false) {
+        return try await self.wait(for: self.begin(test, settings), timeout)
+    }
+
+    private func begin(
+        _ test: String,
+        _ settings: Interceptor.Settings,
+        pausingAt level: Int? = nil
+    ) async throws(ClusterError) -> Interceptor {
+        try await self.resumePausedTest()
+        let isUsable =
+            self.program.isRunning && !self.needsRestart && !self.singleUseTests.contains(test)
+        if try await !(isUsable ? self.tables.reset(to: self.initialTables) : false) {
             guard case .tests = try await self.discover() else {
+                let lines = self.program.output.lastLines(20)
                 throw ClusterError(
-                    (["pytest did not collect its tests when it was started again"] + self.output)
-                        .joined(separator: "\n  "),
+                    (["pytest did not collect its tests when it was started again"] + lines).joined(
+                        separator: "\n  "
+                    ),
                     hint: ""
                 )
             }
         }
-        let (interceptor, start) = (self.intercept(settings), self.loop.now)
-        self.program.run(others + [test])
-        return try await self.finish(
-            interceptor,
-            await self.program.nextEvent(timeout: timeout),
-            since: start
+        self.isUsed = true
+        let keepsSession = self.keepsSession && self.options.forks
+        self.program.send(.init(test: test, pausesAtLevel: level, keepsSession: keepsSession))
+        return self.intercept(settings)
+    }
+
+    private func wait(for interceptor: Interceptor, _ timeout: Timeout) async throws(ClusterError)
+        -> Run
+    {
+        let start = self.loop.now
+        let event = await self.program.nextEvent(timeout: timeout.usual + timeout.grace)
+        var run = try await self.finish(interceptor, event, since: start)
+        run.isSlow = run.nanoseconds > timeout.usual
+        return run
+    }
+
+    // MARK: Forks
+
+    func stopForking(_ test: String?) { self.canFork[test] = false }
+
+    /// Brings a test to its checkpoint unless it is there; returns false if it is not to be forked.
+    private func pause(_ test: String, like baseline: Run, level: Int?) async throws(ClusterError)
+        -> Bool
+    {
+        guard self.options.forks, self.canFork[test] != false, !self.needsRestart,
+            baseline.nanoseconds > Self.forkCost, baseline.isUndoable(from: level)
+        else { return false }
+        if self.checkpoint?.test == test { return true }
+        let settings = Interceptor.Settings(like: baseline, level: level)
+        let timeout = Timeout(usual: 5_000_000_000 + 3 * baseline.nanoseconds)
+        let interceptor = try await self.begin(test, settings, pausingAt: level)
+        let event = await self.program.nextEvent(timeout: timeout.usual)
+        guard case .paused = event else {
+            _ = try await self.finish(interceptor, event, since: self.loop.now)
+            self.stopForking(test)
+            return false
+        }
+        self.checkpoint = Checkpoint(
+            test: test,
+            recorder: interceptor.recorder,
+            tables: try await self.tables.snapshot()
+        )
+        if self.canFork[test] == nil {
+            let isEarly = !interceptor.recorder.run.exchanges.contains { $0.isOfProgram(at: level) }
+            let trial = try await self.fork(settings, timeout)
+            self.canFork[test] =
+                isEarly && trial?.outcome == .passed
+                && trial?.nanoseconds ?? 0 < baseline.nanoseconds
+        }
+        return self.canFork[test] == true
+    }
+
+    /// Returns nil if an earlier fork has deleted a table.
+    private func fork(_ settings: Interceptor.Settings, _ timeout: Timeout)
+        async throws(ClusterError) -> Run?
+    {
+        guard let checkpoint = self.checkpoint, try await self.tables.reset(to: checkpoint.tables)
+        else { return nil }
+        self.program.send(.init(forks: true))
+        var run = try await self.wait(
+            for: self.intercept(settings, from: checkpoint.recorder),
+            timeout
+        )
+        run.isFork = true
+        return run
+    }
+
+    /// Lets a paused test run to its end, so that it tears its fixtures down.
+    private func resumePausedTest() async throws(ClusterError) {
+        guard let checkpoint = self.checkpoint.take() else { return }
+        try await self.tables.reset(to: checkpoint.tables)
+        self.program.send(.init())
+        _ = try await self.wait(
+            for: self.intercept(.init(), from: checkpoint.recorder),
+            self.options.baselineTimeout
         )
     }
+
+    // MARK: The process
 
     private func launch(_ settings: Interceptor.Settings) async throws(ClusterError) -> Interceptor
     {
         await self.program.stop()
-        try await self.tables.reset(keeping: false)
+        try await self.tables.reset(to: [:])
         guard !self.isInterrupted else { throw ClusterError("interrupted", hint: "") }
-        self.needsRestart = false
+        (self.needsRestart, self.isUsed, self.checkpoint) = (false, false, nil)
         let address = "http://127.0.0.1:\(self.proxy.port)"
         let environment = self.temporary.variables(keepsCredentials: false).setting([
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
@@ -141,10 +278,19 @@ import Topology
         return interceptor
     }
 
-    private func intercept(_ settings: Interceptor.Settings) -> Interceptor {
+    private func intercept(
+        _ settings: Interceptor.Settings,
+        from recorder: RequestRecorder = .init()
+    ) -> Interceptor {
         var settings = settings
         settings.isStrong = self.options.isStrong
-        let interceptor = Interceptor(settings, self.temporary.cluster, self.tables, on: self.loop)
+        let interceptor = Interceptor(
+            settings,
+            self.temporary.cluster,
+            self.tables,
+            recorder,
+            on: self.loop
+        )
         self.interceptor = interceptor
         return interceptor
     }
@@ -155,18 +301,26 @@ import Topology
         let nanoseconds = self.loop.now - start
         let outcome: Run.Outcome
         switch event {
-        case .finished(let result): outcome = result
+        case .finished(let message):
+            outcome =
+                message.failure.map(Run.Outcome.failed)
+                ?? (message.isSkipped == true ? .skipped : .passed)
         case .exited(0): outcome = .passed
         case .exited(let status):
-            let line = self.program.output(lines: 1).first.map { ": \($0)" } ?? ""
+            let line = self.program.output.failureLine.map { ": \($0)" } ?? ""
             outcome = .failed(.init(message: "exit status \(status)\(line)"))
-        case .timedOut, .collected:
+        case .timedOut, .collected, .paused:
             await self.program.stop()
             outcome = .hung
         }
         var run = try await interceptor.finish()
         guard !self.isInterrupted else { throw ClusterError("interrupted", hint: "") }
         (run.outcome, run.nanoseconds) = (outcome, nanoseconds)
+        if case .finished(let message) = event {
+            (run.calls, run.log) = (message.calls ?? [], message.log ?? "")
+        } else {
+            (run.log, self.checkpoint) = (self.program.output, nil)
+        }
         return run
     }
 
@@ -179,9 +333,20 @@ import Topology
         guard let message: TestProgram.Message = try? JSONValue(parsing: request.body).decoded()
         else { return ProxyResponse(status: 400, [:]) }
         guard let phase = message.phase else {
-            return ProxyResponse(JSONValue(encoding: await self.program.receive(message)))
+            return ProxyResponse(await self.program.receive(message))
         }
         await self.interceptor?.enter(phase)
         return ProxyResponse([])
+    }
+}
+
+extension Run {
+    /// Whether restoring items undoes all that the test does from the program's first request on.
+    fileprivate func isUndoable(from level: Int?) -> Bool {
+        guard level != nil, !self.hasTriggers, !self.isTruncated,
+            let first = self.exchanges.firstIndex(where: { $0.isOfProgram(at: level) })
+        else { return false }
+        return self.lastTableChange <= first && self.exchanges[first].invocation != nil
+            && !self.exchanges.contains { $0.id.operation == "GetRecords" }
     }
 }

@@ -1,8 +1,10 @@
 import CommandKit
 import EventLoop
+import Glibc
 import HTTP
 import HTTPClient
 import JSON
+import RequestFaults
 
 /// An HTTP request that the program has sent to the proxy.
 struct ProxyRequest: Sendable {
@@ -22,14 +24,41 @@ struct ProxyRequest: Sendable {
 
     /// The call site that the pytest plugin has attached.
     var site: CallSite? {
-        let name = Array("x-atoll-call-site: ".utf8)
-        let line = self.parser.bytes[self.message.headers].split { $0 == 0x0A || $0 == 0x0D }
-            .first { $0.starts(with: name) }
-        return line.flatMap { try? JSONValue(parsing: Array($0.dropFirst(name.count))).decoded() }
+        self.header("x-atoll-call-site").flatMap { try? JSONValue(parsing: $0).decoded() }
     }
 
-    /// The bytes to forward, with a query if one is given, asking for an uncompressed response.
-    func forwarded(query: String? = nil) -> [UInt8] {
+    /// The value of the header with this lowercase name.
+    func header(_ name: String) -> [UInt8]? {
+        let prefix = Array((name + ":").utf8)
+        return self.parser.bytes.withUnsafeBytes { bytes in
+            guard let base = bytes.baseAddress else { return nil }
+            var (start, end) = (self.message.headers.lowerBound, self.message.headers.upperBound)
+            while start < end {
+                let next =
+                    memchr(base + start, 0x0A, end - start).map { UnsafeRawPointer($0) - base }
+                    ?? end
+                if next - start > prefix.count,
+                    strncasecmp(
+                        (base + start).assumingMemoryBound(to: CChar.self),
+                        name + ":",
+                        prefix.count
+                    ) == 0
+                {
+                    return Array(bytes[(start + prefix.count)..<next])
+                }
+                start = next + 1
+            }
+            return nil
+        }
+    }
+
+    /// The bytes to forward, asking for an uncompressed response; another body goes unsigned.
+    func forwarded(query: String?, body: JSONValue?) -> [UInt8] {
+        if let body, let operation = self.operation {
+            var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
+            if let query { builder.target = "/?" + query }
+            return builder.bytes(body: body.serialized())
+        }
         var bytes: [UInt8] = []
         self.parser.appendRelayed(self.message, to: &bytes)
         let end = bytes.count - self.message.body.count - 2
@@ -48,20 +77,28 @@ struct ProxyResponse: Sendable {
     var body: [UInt8]
     /// The cluster's response as it is passed on; nil if the proxy has written the body.
     var relayed: [UInt8]?
-    /// Whether the gateway confirmed the effect that the request asked for.
+    /// Whether an effect took place.
     var isFaulted = false
 
-    init(status: Int = 200, _ json: JSONValue) {
-        (self.status, self.body) = (status, json.serialized())
+    init(status: Int = 200, _ json: JSONValue, isFaulted: Bool = false) {
+        (self.status, self.body, self.isFaulted) = (status, json.serialized(), isFaulted)
     }
+
+    init(_ injected: ErrorAnswer) {
+        (self.status, self.body, self.isFaulted) = (injected.status, injected.body, true)
+    }
+
+    /// Stands for a timeout: the proxy closes the connection, so that the client need not wait.
+    static let timeout = ProxyResponse(status: 0, .null, isFaulted: true)
 
     init(_ received: ReceivedResponse, keepsAlive: Bool) {
         (self.status, self.body) = (received.status, Array(received.body))
         var bytes: [UInt8] = []
         received.parser.appendRelayed(received.message, keepsAlive: keepsAlive, to: &bytes)
         self.relayed = bytes
-        self.isFaulted = received.headers.split(separator: 0x0A)
-            .contains { $0.starts(with: "x-atoll-fault:".utf8) }
+        self.isFaulted = (Array(received.headers) + [0]).withUnsafeBytes {
+            strstr($0.assumingMemoryBound(to: CChar.self).baseAddress!, "x-atoll-fault:") != nil
+        }
     }
 
     var json: JSONValue { (try? JSONValue(parsing: self.body)) ?? .null }
@@ -126,7 +163,9 @@ struct ProxyResponse: Sendable {
         }
 
         private func serve(_ request: ProxyRequest) async {
-            guard let response = await self.server.handler(request) else { return self.tcp.abort() }
+            guard let response = await self.server.handler(request), response.status != 0 else {
+                return self.tcp.abort()
+            }
             if let bytes = response.relayed {
                 self.tcp.write(bytes)
             } else {

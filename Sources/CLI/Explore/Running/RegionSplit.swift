@@ -46,6 +46,14 @@ import TemporaryClusters
 
     func forget(_ name: ClusterTables.Name) { self.standbys[name] = nil }
 
+    /// Delivers the oldest change of a table that is held back.
+    func deliverNext(of table: String) async throws(ClusterError) {
+        try await self.cluster.call(
+            SupervisorAPI.deliver,
+            .init { ($0.next, $0.table) = (true, table) }
+        )
+    }
+
     private func deliverAll(_ name: ClusterTables.Name) async throws(ClusterError) {
         try await self.cluster.call(
             SupervisorAPI.deliver,

@@ -8,17 +8,44 @@ import UserText
 /// The user's command as a child process.
 ///
 /// If it is pytest, the plugin reports its tests to ``path`` and then runs those that it is sent.
-/// `scripts/python/pytest_atoll/explore.py` is the other side of that protocol.
+/// `scripts/python/pytest_atoll/worker.py` is the other side of that protocol.
 @MainLoop final class TestProgram {
     enum Event: Sendable {
-        case collected(tests: [String], unsupported: [String])
-        case finished(Run.Outcome)
+        case collected(Collection)
+        /// The test waits before its first request of the program, and can be forked.
+        case paused
+        case finished(Message)
         case exited(status: Int32)
         case timedOut
     }
 
-    /// The plugin's message; the response to all but a phase is the next tests to run.
-    struct Message: Codable {
+    struct Collection: Sendable {
+        var tests: [String] = []
+        /// The tests that use the `atoll` fixture.
+        var unsupported: [String] = []
+        /// The number of files that pytest could not collect.
+        var brokenFiles = 0
+    }
+
+    /// What the plugin is to do next; an empty order resumes a paused test, or else ends pytest.
+    struct Order: Codable, Sendable {
+        var test: String?
+        /// Pauses the test at the first request from code of this level, if forking is safe there.
+        var pausesAtLevel: Int?
+        /// Keeps session fixtures for the next test, unless they use DynamoDB.
+        var keepsSession = false
+        /// Runs the rest of the paused test in a copy of the process.
+        var forks = false
+    }
+
+    /// The plugin's message; the response to all but a phase is an ``Order``.
+    struct Message: Codable, Sendable {
+        /// Nil for a plugin that takes a list of tests in place of an order.
+        var `protocol`: Int?
+        var brokenFiles: Int?
+        var isPaused: Bool?
+        var calls: [ProgramCall]?
+        var log: String?
         var tests: [String]?
         var unsupported: [String]?
         var phase: Phase?
@@ -33,19 +60,15 @@ import UserText
     private var process: ChildProcess?
     private var events: [Event] = []
     private var onEvent: (() -> Void)?
-    private var onTests: CheckedContinuation<[String], Never>?
+    private var onOrder: CheckedContinuation<Order, Never>?
+    private var takesOrders = false
 
     init(log: String, on loop: EventLoop) { (self.log, self.loop) = (log, loop) }
 
     var isRunning: Bool { self.process != nil }
 
-    /// The last lines that the command has printed.
-    func output(lines: Int) -> [String] {
-        String(decoding: Files.tail(self.log, limit: 8_000), as: UTF8.self)
-            .split(whereSeparator: \.isNewline).suffix(lines).map {
-                Escape.terminal(String($0), max: 200)
-            }
-    }
+    /// The end of what the command has printed.
+    var output: String { String(decoding: Files.tail(self.log, limit: 256 << 10), as: UTF8.self) }
 
     func start(_ words: [String], _ environment: ClientEnvironment) throws(ClusterError) {
         let output = open(self.log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o600)
@@ -59,7 +82,7 @@ import UserText
             self.process = try self.loop.spawn(command) { status, signal in
                 // The command leads a process group, in which it may have left children.
                 if let pid = self.process.take()?.pid { _ = kill(-pid, SIGKILL) }
-                self.onTests.take()?.resume(returning: [])
+                self.onOrder.take()?.resume(returning: Order())
                 self.post(.exited(status: signal == 0 ? Int32(status) : 128 + signal))
             }
         } catch {
@@ -72,16 +95,16 @@ import UserText
 
     /// Lets pytest exit by itself if it is waiting, and otherwise kills the command.
     func stop() async {
-        if let onTests = self.onTests.take() {
-            onTests.resume(returning: [])
+        // A paused test ends first.
+        while let onOrder = self.onOrder.take() {
+            onOrder.resume(returning: Order())
             _ = await self.nextEvent(timeout: 3_000_000_000)
         }
         self.terminate()
         while self.isRunning { _ = await self.nextEvent(timeout: 1_000_000_000) }
     }
 
-    /// Has pytest run tests in order, and report the result of the last.
-    func run(_ tests: [String]) { self.onTests.take()?.resume(returning: tests) }
+    func send(_ order: Order) { self.onOrder.take()?.resume(returning: order) }
 
     func nextEvent(timeout: UInt64) async -> Event {
         if self.events.isEmpty {
@@ -93,21 +116,46 @@ import UserText
         return self.events.removeFirst()
     }
 
-    /// Returns the tests to run next; none means that pytest is to exit.
-    func receive(_ message: Message) async -> [String] {
-        guard self.isRunning, self.onTests == nil else { return [] }
-        return await withCheckedContinuation { continuation in
-            self.onTests = continuation
-            if let tests = message.tests {
-                return self.post(.collected(tests: tests, unsupported: message.unsupported ?? []))
+    /// Waits for the next order, and returns it in the plugin's protocol.
+    func receive(_ message: Message) async -> JSONValue {
+        guard self.isRunning, self.onOrder == nil else { return [] }
+        let order = await withCheckedContinuation { continuation in
+            self.onOrder = continuation
+            guard let tests = message.tests else {
+                return self.post(message.isPaused == true ? .paused : .finished(message))
             }
-            let success: Run.Outcome = message.isSkipped == true ? .skipped : .passed
-            self.post(.finished(message.failure.map(Run.Outcome.failed) ?? success))
+            self.takesOrders = message.protocol != nil
+            let (unsupported, broken) = (message.unsupported ?? [], message.brokenFiles ?? 0)
+            self.post(
+                .collected(.init(tests: tests, unsupported: unsupported, brokenFiles: broken))
+            )
         }
+        return self.takesOrders
+            ? JSONValue(encoding: order) : order.test.map { [.string($0)] } ?? []
     }
 
     private func post(_ event: Event) {
         self.events.append(event)
         self.onEvent.take()?()
+    }
+}
+
+/// The output of a command.
+extension String {
+    func lastLines(_ count: Int) -> [String] {
+        self.suffix(8_000).split(whereSeparator: \.isNewline).suffix(count).map {
+            Escape.terminal($0, max: 200)
+        }
+    }
+
+    /// The first line in which a common test runner names a failed test, or else the last line.
+    var failureLine: String? {
+        let marks = ["--- FAIL", "FAILED ", "FAIL: ", "not ok ", "✖ ", "● ", "1) ", "[ERROR] "]
+        let lines = self.utf8.split(separator: 0x0A).map {
+            Substring($0).drop(while: \.isWhitespace)
+        }
+        return (lines.first { line in marks.contains { line.hasPrefix($0) } } ?? lines.last).map(
+            String.init
+        )
     }
 }

@@ -1,0 +1,72 @@
+import JSON
+
+/// A line of the user's code.
+struct Frame: Codable, Equatable, Sendable {
+    var file: String
+    var line: Int
+    var function: String
+
+    var text: String { "\(self.file):\(self.line)" }
+}
+
+/// The line of the user's code that made a request, from the header `x-atoll-call-site`.
+struct CallSite: Codable, Equatable, Sendable {
+    var file: String
+    var line: Int
+    var function: String
+    /// 0 for the program, 1 for a helper among the tests, and 2 for the test function itself.
+    var level: Int
+    /// The line of the test function that was executing; 0 if there was none.
+    var statement: Int
+    /// The program's frames that led here, innermost first.
+    var callers: [Frame]?
+    /// The number of innermost frames that only pass on a request which their caller has built.
+    var helperCount: Int?
+    /// The position in ``Run/calls`` of the call from the test into the program.
+    var call: Int?
+    /// What the test has passed in for the request: `update`, `condition` or `return-values`.
+    var testExpressions: [String]?
+
+    var frames: [Frame] {
+        [Frame(file: self.file, line: self.line, function: self.function)] + (self.callers ?? [])
+    }
+
+    /// The frame that built the request.
+    var origin: Frame {
+        self.frames.dropFirst(max(0, self.helperCount ?? 0)).first ?? self.frames[0]
+    }
+
+    /// Whether a file or function on the stack has one of these words in its name.
+    func isNamed(_ words: Set<String>) -> Bool {
+        self.frames.contains { !words.isDisjoint(with: "\($0.file) \($0.function)".words) }
+    }
+}
+
+/// How one call from a test into the program has ended.
+struct ProgramCall: Codable, Equatable, Sendable {
+    /// A call is suspended if it is a generator that its caller has not exhausted.
+    enum End: String, JSONEnum { case returned, raised, suspended, unknown }
+
+    var end: End
+    /// An outline of the returned value without its IDs and times, or the name of the error.
+    var value: String
+    /// Whether the value is a list or a number, which has no room for a cursor.
+    var isPlain: Bool?
+    /// Whether the value has objects whose contents are not in the outline.
+    var isOpaque: Bool?
+    /// Whether the program read or returned a cursor or unprocessed items; nil if unknown.
+    var sawRemainder: Bool?
+}
+
+extension String {
+    /// The lowercase words of a name in snake case or camel case.
+    var words: [String] {
+        var (spaced, previous) = ("", " " as Character)
+        for character in self {
+            if character.isUppercase, previous.isLowercase { spaced.append(" ") }
+            spaced.append(character)
+            previous = character
+        }
+        return spaced.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
+    }
+}

@@ -1,0 +1,104 @@
+import CommandKit
+import EventLoop
+
+/// Runs and judges the trials of one test on one job.
+@MainLoop struct TrialRunner {
+    let job: Job
+    let baseline: Baseline
+    let options: ExploreOptions
+    /// The level of the code under test.
+    let level: Int?
+
+    /// Runs a trial; the finding is nil if the program has coped, or if no fault took place.
+    func judge(_ trial: Trial, isControlRun: Bool = false, mayFork: Bool = true)
+        async throws(ClusterError) -> (run: Run, finding: Finding?)
+    {
+        var settings = Interceptor.Settings(like: self.baseline.first, level: self.level)
+        (settings.injections, settings.isControlRun) = (trial.injections, isControlRun)
+        // The other region never catches up during a test, so a longer wait would not help.
+        let mayRecover = !trial.injections.contains(where: \.effect.isMultiRegion)
+        let timeout = self.options.timeout(for: self.baseline, allowsSlowRecovery: mayRecover)
+        let run = try await self.job.run(
+            trial.test,
+            settings,
+            forkingLike: mayFork ? self.baseline.first : nil,
+            timeout: timeout
+        )
+        self.job.trialRunCount += 1
+        let judge = Judge(
+            baseline: self.baseline,
+            run: run,
+            assumesGlobalTables: self.options.assumesGlobalTables
+        )
+        let verdict = run.obstacle == nil ? judge.verdict(on: trial) : nil
+        return (run, verdict.map { Finding($0, of: trial, self.baseline) })
+    }
+
+    /// Runs a trial, and again from a cleaner state if earlier runs may have derailed it.
+    func attempt(_ trial: Trial) async throws(ClusterError) -> (run: Run, finding: Finding?) {
+        var result = try await self.judge(trial)
+        func isDerailed(_ run: Run) -> Bool {
+            run.obstacle == nil && trial.injections.allSatisfy { run.index(of: $0.target) == nil }
+        }
+        if isDerailed(result.run), result.run.isFork {
+            self.job.stopForking(trial.test)
+            result = try await self.judge(trial)
+        }
+        guard isDerailed(result.run), result.run.hasFailed else { return result }
+        self.job.needsRestart = true
+        return try await self.judge(trial)
+    }
+
+    /// Returns the finding, reduced to one fault if that suffices, or else a note that it is flaky.
+    ///
+    /// The test must pass without the faults, and replays must show the finding again. The last
+    /// replay does not fork, so that no finding depends on forking.
+    func confirm(_ finding: Finding, _ trial: Trial, isHang: Bool) async throws(ClusterError)
+        -> Finding
+    {
+        var control = try await self.judge(trial, isControlRun: true).run
+        if control.hasFailed {
+            self.job.stopForking(trial.test)
+            self.job.needsRestart = true
+            control = try await self.judge(trial, isControlRun: true).run
+        }
+        if control.hasFailed { return finding.asFlaky("It also fails without the fault.") }
+        for mayFork in isHang ? [false] : [true, false] {
+            let again = try await self.judge(trial, mayFork: mayFork).finding
+            guard again?.group == finding.group || again?.class.isDamage == true else {
+                self.job.stopForking(trial.test)
+                return finding.asFlaky("A replay did not repeat this.")
+            }
+        }
+        for injection in trial.injections where trial.injections.count > 1 {
+            let smaller = try await self.judge(Trial(test: trial.test, injections: [injection]))
+                .finding
+            if let smaller, smaller.group == finding.group { return smaller }
+        }
+        return finding
+    }
+
+    /// Repeats a finding's trial; returns nil if the program now copes.
+    func replay(_ original: Trial, hint: String) async throws(ClusterError) -> (
+        run: Run, finding: Finding?
+    ) {
+        // A fix may have changed the expressions of a request.
+        func current(_ id: RequestID) -> RequestID {
+            let alike = self.baseline.first.exchanges.map(\.id).filter {
+                $0.operation == id.operation && $0.occurrence == id.occurrence
+            }
+            return alike.count == 1 ? alike[0] : id
+        }
+        var trial = original
+        for index in trial.injections.indices {
+            trial.injections[index].target = current(trial.injections[index].target)
+            trial.injections[index].heldFrom = trial.injections[index].heldFrom.map(current)
+        }
+        let result = try await self.judge(trial, mayFork: false)
+        if let obstacle = result.run.obstacle { throw ClusterError(obstacle, hint: "") }
+        guard result.run.hits.count == trial.injections.count else {
+            throw ClusterError("the fault no longer applies to any request of the test", hint: hint)
+        }
+        return result
+    }
+}
