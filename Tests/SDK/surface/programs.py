@@ -14,6 +14,7 @@ def restock(table):
         Key={"pk": "tea"}, UpdateExpression="ADD qty :n", ExpressionAttributeValues={":n": 1})
 """
 TESTS = """\
+import os
 import boto3
 import shop
 
@@ -21,7 +22,6 @@ table = boto3.resource("dynamodb").create_table(
     TableName="shop", BillingMode="PAY_PER_REQUEST",
     KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
-runs = []
 
 
 def test_restock():
@@ -31,9 +31,8 @@ def test_restock():
 
 # The exploration reports this test in a note.
 def test_passes_once():
-    table.get_item(Key={"pk": "tea"})
-    runs.append(1)
-    assert len(runs) == 1
+    shop.restock(table)
+    os.mkdir(os.environ["ATOLL_DIR"] + "/passed")
 """
 
 
