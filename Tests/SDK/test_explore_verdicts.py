@@ -158,7 +158,10 @@ def test_a(ready):
     shop.drop(table)
     assert table.delete_item(Key={"pk": "seed"}, ReturnValues="ALL_OLD")["Attributes"]
 """
-THREAD = "threading.Thread(target=time.sleep, args=[1000], daemon=True).start()\n"
+THREAD = """
+@pytest.fixture(autouse=True)
+def thread(): threading.Thread(target=time.sleep, args=[1000], daemon=True).start()
+"""
 
 
 @pytest.mark.parametrize(("extra", "forked"), [("", 1), (THREAD, 0)], ids=["alone", "thread"])

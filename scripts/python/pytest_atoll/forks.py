@@ -9,6 +9,7 @@ import os
 import random
 import socket
 import stat
+import sys
 import threading
 import warnings
 from typing import Any, NoReturn
@@ -23,40 +24,55 @@ def open_files() -> set[tuple[int, str]]:
     return found
 
 
+def peer_port(descriptor: int) -> int | None:
+    """Returns 0 for a connection to a named Unix socket, and None if there is no server."""
+    with contextlib.suppress(OSError):
+        if stat.S_ISSOCK(os.fstat(descriptor).st_mode):
+            with socket.socket(fileno=os.dup(descriptor)) as copy:
+                if peer := copy.getpeername():
+                    return int(peer[1]) if isinstance(peer, tuple) else 0
+    return None
+
+
+def is_in_event_loop() -> bool:
+    return "asyncio" in sys.modules and sys.modules["asyncio"]._get_running_loop() is not None
+
+
 class Forks:
     def __init__(self, explorer_port: int):
         self.explorer_port = explorer_port
-        # pytest's own files, such as those that capture output.
-        self.initial_files = {target for _, target in open_files()}
+        self.shared_threads: set[threading.Thread] = set()
+        self.shared_files: set[str] = set()
         self.exiting_child = 0
         # In a child, the pipe for its result.
         self.result_pipe: int | None = None
 
-    def share_open_files(self) -> None:
-        """Allows the files that imports have opened, such as logs, which all tests share anyway."""
-        self.initial_files |= {target for _, target in open_files() if target.startswith("/")}
+    def begin_test(self) -> None:
+        """Notes the threads and files that outlive tests, and that all tests therefore share.
+
+        Such a thread, like a session fixture's web server, keeps running in the parent.
+        """
+        self.shared_threads = set(threading.enumerate())
+        self.shared_files = {target for _, target in open_files()}
 
     def is_safe(self) -> bool:
-        """Whether a copy would lack no thread, and share no event loop, file or other server."""
-        return threading.active_count() == 1 and all(
-            target.startswith("/dev/") or self.leads_to_explorer(descriptor)
-            for descriptor, target in open_files()
-            if target not in self.initial_files
-        )
-
-    def leads_to_explorer(self, descriptor: int) -> bool:
-        with contextlib.suppress(OSError):
-            if stat.S_ISSOCK(os.fstat(descriptor).st_mode):
-                with socket.socket(fileno=os.dup(descriptor)) as copy:
-                    return bool(copy.getpeername()[1:2] == (self.explorer_port,))
-        return False
+        """Whether the test has no thread, event loop or file, and no other server is connected."""
+        if threading.current_thread() is not threading.main_thread() or is_in_event_loop():
+            return False
+        for descriptor, target in open_files():
+            if (port := peer_port(descriptor)) is not None:
+                if port != self.explorer_port:
+                    return False
+            elif target not in self.shared_files and not target.startswith("/dev/"):
+                return False
+        return self.shared_threads.issuperset(threading.enumerate())
 
     def fork(self) -> dict[str, Any] | None:
         """Returns None in the child. The parent waits, and returns the child's result."""
         state = random.getstate()
         reader, writer = os.pipe()
         with warnings.catch_warnings():
-            # Python warns about idle native threads, such as NumPy's.
+            # Python warns about the threads that stay in the parent.
             warnings.simplefilter("ignore")
             child = os.fork()
         if child == 0:

@@ -60,7 +60,6 @@ class Worker:
         session.config.option.tbstyle = "no"
         self.sites.test_files = {str(item.path) for item in session.items}
         self.hooks.hook_other_clients()
-        self.forks.share_open_files()
         own = [item.nodeid for item in session.items if "atoll" in fixture_names(item)]
         items = {item.nodeid: item for item in session.items if item.nodeid not in own}
         collected = {"tests": list(items), "unsupported": own, "brokenFiles": session.testsfailed}
@@ -77,6 +76,7 @@ class Worker:
         self.result = {}
         self.variables, self.directory = dict(os.environ), os.getcwd()
         self.sites.begin(item)
+        self.forks.begin_test()
         # With the session as the next item, pytest tears down all other fixtures.
         keeps_session = self.order.get("keepsSession") and not self.has_session_tables
         following = item.session if keeps_session else None

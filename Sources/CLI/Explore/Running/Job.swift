@@ -24,6 +24,8 @@ import Topology
         var test: String
         var recorder: RequestRecorder
         var tables: ClusterTables.Snapshot
+        /// The fork without faults that has shown whether forking works.
+        var firstFork: Run?
     }
 
     /// A shorter test runs again faster than a process with boto3 forks.
@@ -136,7 +138,12 @@ import Topology
         let (settings, timeout) = (
             Interceptor.Settings(like: first, level: level), self.options.baselineTimeout
         )
-        let run = try await self.run(test, settings, forkingLike: first, timeout: timeout)
+        if let test, try await self.pause(test, like: first, level: level),
+            let run = self.checkpoint?.firstFork
+        {
+            return run
+        }
+        let run = try await self.run(test, settings, timeout: timeout)
         guard run.hasFailed, let test else { return run }
         self.stopForking(test)
         (self.needsRestart, self.keepsSession) = (true, false)
@@ -229,7 +236,8 @@ import Topology
             let trial = try await self.fork(settings, timeout)
             self.canFork[test] =
                 isEarly && trial?.outcome == .passed
-                && trial?.nanoseconds ?? 0 < baseline.nanoseconds
+                && trial?.nanoseconds ?? 0 < baseline.nanoseconds / 2
+            self.checkpoint?.firstFork = trial
         }
         return self.canFork[test] == true
     }
