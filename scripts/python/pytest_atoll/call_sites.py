@@ -22,6 +22,7 @@ OWN_FOLDER = pathlib.Path(__file__).parent
 STANDARD_LIBRARY = pathlib.Path(os.__file__).parent
 # pytest runs these methods of unittest as part of the test itself.
 FIXTURE_METHODS = {"setUp", "tearDown", "asyncSetUp", "asyncTearDown", "doCleanups"}
+THREAD_POOL = "concurrent/futures/thread.py"
 CALLERS_MAX = 12
 REQUEST_MEMBERS = {"TableName", "Item", "Key", "RequestItems", "TransactItems", "Statement"}
 REQUEST_MEMBERS |= {"KeyConditionExpression", "FilterExpression", "UpdateExpression"}
@@ -125,13 +126,16 @@ class CallSites:
 
 
 def running_frames() -> Iterator[FrameType]:
-    """Yields this thread's frames, and in another thread then those of the test that waits."""
-    tops = [inspect.currentframe()]
-    if threading.current_thread() is not threading.main_thread():
-        tops.append(sys._current_frames().get(threading.main_thread().ident or 0))
-    for frame in tops:
-        while frame is not None:
-            yield frame
+    """Yields this thread's frames, and in a thread pool then those of the test that waits.
+
+    Other threads run beside the test, whose position would differ from run to run.
+    """
+    frame = inspect.currentframe()
+    while frame is not None:
+        yield frame
+        if frame.f_code.co_name == "_worker" and frame.f_code.co_filename.endswith(THREAD_POOL):
+            frame = sys._current_frames().get(threading.main_thread().ident or 0)
+        else:
             frame = frame.f_back
 
 
