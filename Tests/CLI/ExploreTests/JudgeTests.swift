@@ -77,6 +77,14 @@ import Testing
         check(kinds, is: stories.map { _ in .errorSurfaced })
     }
 
+    @Test("a framework's write-back loses data, but the test's own does not") func writeBack() {
+        let read = self.read.stale.with { $0.site?.call = 1 }
+        for (statement, kind) in [(1, FindingClass.dataLoss), (2, .readBack)] {
+            let back = updateItem("cart", to: [:]).statement(statement).with { $0.site?.call = 2 }
+            check(self.kind(self.write, read, back, ends: .assertionFailed), is: kind)
+        }
+    }
+
     @Test("a test that passes late has recovered slowly") func slowRecovery() {
         var run = Run([self.write.lost, self.write.retry])
         run.isSlow = true

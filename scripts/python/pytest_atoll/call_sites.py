@@ -67,13 +67,12 @@ class CallSites:
         for frame in running_frames():
             code = frame.f_code
             is_fixture |= code.co_name in FIXTURE_METHODS
-            if (level := self.level(code.co_filename)) is None:
-                continue
             if code is self.test_code or code.co_name == self.test_name:
                 found.append((frame, TEST_FUNCTION))
                 statement = frame.f_lineno or 0
                 break
-            found.append((frame, level))
+            if (level := self.level(code.co_filename)) is not None:
+                found.append((frame, level))
         if not found:
             return None
         # A test's spy or callback can sit between the program and the SDK.

@@ -32,6 +32,8 @@ extension Verdict {
             case .overwritten: "This write replaced an acknowledged one" + consequence
             case .revived: "This write brought back a deleted item."
             case .conditionPassedTwice: "The condition passed in both regions" + consequence
+            case .dropped where self.injection.effect == .failedStatement:
+                "The program never sent it again."
             case .dropped(let count): "The program never sent \(count) of them again."
             case .vanished: "The program deleted an item that it otherwise keeps or replaces."
             case .swallowed: "The write was never applied, but the call returned as usual."

@@ -174,13 +174,13 @@ struct LossDetector {
 
     // MARK: Writes that missed an earlier write
 
-    /// Finds a write that is based on a stale or failed read of its own item, in the same call.
+    /// Finds a write that is based on a stale or failed read of its own item, in one operation.
     private func writeBack(of index: Int) -> Loss? {
         let read = self.run.exchanges[index]
         guard !read.request.isWrite else { return nil }
         for write in Self.inOrder(self.versions)
         where write.index > index && read.concerns(write.change)
-            && write.exchange.isInCall(of: read)
+            && write.exchange.isInOperation(of: read)
         {
             guard let history = self.versions[write.item],
                 let missed = history.last(where: { $0.index < index }),

@@ -145,6 +145,16 @@ struct Exchange: Sendable {
         level == nil || self.phase == .call && self.site?.level ?? 0 == level
     }
 
+    /// Whether two requests belong to one call, or to one statement of the test.
+    ///
+    /// A framework can read through one call of the program, and write through the next.
+    func isInOperation(of other: Exchange) -> Bool {
+        guard let own = self.site, own.statement != 0, own.level == other.site?.level else {
+            return self.isInCall(of: other)
+        }
+        return self.isInCall(of: other) || own.statement == other.site?.statement
+    }
+
     /// Whether two requests of a run belong to one call, as far as the call sites show.
     func isInCall(of other: Exchange) -> Bool {
         self.phase == other.phase && self.site?.level == other.site?.level
