@@ -116,14 +116,24 @@ public import Topology
     /// get SIGTERM. They share the caller's process group, so their environment identifies them.
     private static func removeAfterExit(_ directory: String, on loop: EventLoop) {
         // Nodes that are still stopping can create files, so one attempt may not be enough.
+        // A process in the middle of execve shows no environment, so the search repeats too.
         let script = """
             read line
             [ -e "$0" ] || exit
-            kill -TERM $(grep -lsxzF "ATOLL_DIR=$0" /proc/[0-9]*/environ | cut -d/ -f3)
+            signaled=
+            terminate() {
+              for pid in $(grep -lsxzF "ATOLL_DIR=$0" /proc/[0-9]*/environ | cut -d/ -f3); do
+                case "$signaled " in *" $pid "*) continue ;; esac
+                kill -TERM "$pid"
+                signaled="$signaled $pid"
+              done
+            }
+            terminate
             for attempt in 1 2 3 4 5 6 7 8 9 10; do
               [ -e "$0" ] || break
               rm -rf "$0"
               sleep 1
+              terminate
             done
             """
         let null = open("/dev/null", O_WRONLY | O_CLOEXEC)
