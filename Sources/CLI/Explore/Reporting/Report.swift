@@ -110,7 +110,8 @@ struct Report: Codable, Sendable {
             }
             self[keyPath: list] = ranked
         }
-        let causes = Set((self.findings + self.accepted).map(\.cause))
+        // An accepted finding must not hide a new one at its line that could not be confirmed.
+        let causes = Set(self.findings.map(\.cause))
         self.notes.removeAll { causes.contains($0.cause) }
         if self.problem == nil,
             let note = self.notes.first(where: { $0.class == .flaky && $0.trial != nil })
