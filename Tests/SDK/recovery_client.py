@@ -177,8 +177,10 @@ def serve(port, open_for):
 
 def count_missing():
     """Returns how many acknowledged writes the other region lacks."""
+    # The writer is still running, and the Scan cannot include its later writes.
+    keys = set(record["keys"])
     found = call(OTHER, "Scan", {"ConsistentRead": True})
-    return found and len(set(record["keys"]) - {item["pk"]["S"] for item in found["Items"]})
+    return found and len(keys - {item["pk"]["S"] for item in found["Items"]})
 
 
 def finish(*_):
