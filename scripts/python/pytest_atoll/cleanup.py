@@ -3,26 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import time
-from collections.abc import Callable, Generator, Iterable
-from http.client import HTTPConnection, HTTPException
+from collections.abc import Generator, Iterable
 from typing import Any, NamedTuple
 
 import pytest
 
 from . import moto_resets
 from .atoll import Atoll
+from .connections import Connections
 from .program import AtollError
 from .traffic import Call
 
 # Attempts are counted instead of timed, because a test may have frozen the clock.
 DELETE_ATTEMPTS = 100
 RETRY_SECONDS = 0.05
-LIST_HEADERS = {
-    "X-Amz-Target": "DynamoDB_20120810.ListTables",
-    "Content-Type": "application/x-amz-json-1.0",
-}
 
 
 class Table(NamedTuple):
@@ -39,6 +34,7 @@ class Cleanup:
         self.cluster = cluster
         self.is_like_moto = is_like_moto
         self.warnings = warnings
+        self.connections = Connections()
         # Tables that outlive the running test: those of imports and of wider-scoped fixtures.
         self.kept: set[Table] = set()
         # The tables that existed before the first CreateTable under the current moto mock.
@@ -51,6 +47,9 @@ class Cleanup:
         )
         # The names of the tables that were deleted because their test or fixture ended.
         self.deleted: set[str] = set()
+
+    def pytest_unconfigure(self) -> None:
+        self.connections.close()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self) -> None:
@@ -129,35 +128,25 @@ class Cleanup:
             # The cluster adds a region at that region's first request.
             self.cluster.tables.ports = self.cluster.ports
         spare = {name for names in self.cluster.tables.spare.values() for name in names}
-        found: set[Table] = set()
-        requests: dict[str, Any] = {region: {} for region in regions or self.cluster.tables.ports}
-        while requests:
-            pages, requests = self.list_pages(requests), {}
-            for region, page in pages.items():
-                found |= {Table(region, name) for name in set(page["TableNames"]) - spare}
-                if last := page.get("LastEvaluatedTableName"):
-                    requests[region] = {"ExclusiveStartTableName": last}
-        return found
+        return {
+            Table(region, name)
+            for region in regions or self.cluster.tables.ports
+            for name in self.names(region) - spare
+        }
 
-    def list_pages(self, requests: dict[str, Any]) -> dict[str, Any]:
-        """Sends ListTables to all regions before it reads any response.
-
-        A region that a fault makes unreachable is left out, and cleaned up after a later test.
-        """
-        connections, pages = {}, {}
-        for region, body in requests.items():
-            port = self.cluster.tables.ports[region]
-            connections[region] = HTTPConnection("127.0.0.1", port, timeout=self.timeout)
-            self.cluster.tables.sent += 1
-            with contextlib.suppress(OSError):
-                connections[region].request("POST", "/", json.dumps(body), LIST_HEADERS)
-        for region, connection in connections.items():
-            with contextlib.closing(connection), contextlib.suppress(OSError, HTTPException):
-                if connection.sock and (response := connection.getresponse()).status == 200:
-                    pages[region] = json.load(response)
-            if region not in pages and not self.cluster.held:
+    def names(self, region: str) -> set[str]:
+        """A region that a fault makes unreachable lists nothing, and is cleaned up later."""
+        found: set[str] = set()
+        try:
+            page = self.send("ListTables", region)
+            while last := page.get("LastEvaluatedTableName"):
+                found.update(page["TableNames"])
+                page = self.send("ListTables", region, ExclusiveStartTableName=last)
+            found.update(page["TableNames"])
+        except AtollError:
+            if not self.cluster.held:
                 self.warnings.append(f"ListTables failed in {region}, so tables may have remained")
-        return pages
+        return found
 
     def delete(self, tables: set[Table]) -> None:
         """Returns when the tables are gone. Tries only once while a fixture holds a fault."""
@@ -198,8 +187,15 @@ class Cleanup:
             self.send("UpdateTable", table.region, TableName=table.name, **changes)
 
     def send(self, operation: str, region: str, **body: Any) -> Any:
-        ask: Callable[..., Any] = self.cluster.tables.ask
-        return ask(operation, region, body, timeout=self.timeout)
+        self.cluster.tables.sent += 1
+        port = self.cluster.tables.ports[region]
+        try:
+            status, response = self.connections.call(port, operation, body, self.timeout)
+        except OSError as error:
+            raise AtollError(f"{operation} in {region}: {error}") from None
+        if status != 200:
+            raise AtollError(f"{operation} in {region}: {response.get('message')}")
+        return response
 
     @property
     def timeout(self) -> int:

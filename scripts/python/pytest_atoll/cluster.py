@@ -26,7 +26,9 @@ class Cluster:
     # The names that `regions` lists, if the cluster adds regions in the order of their use.
     _listed_regions = None
 
-    def __init__(self, directory, topology="three-regions", immediate=False, options=()):
+    def __init__(self, directory, topology="three-regions", immediate=False, options=(),
+                 while_starting=lambda: None):
+        self.while_starting = while_starting
         self.options = ["--immediate", *options] if immediate else [*options]
         self.directory = pathlib.Path(directory)
         self.program = self._find_program()
@@ -53,6 +55,7 @@ class Cluster:
         """Tries other ports until nobody else has them."""
         for offset in random.SystemRandom().sample(PORT_OFFSETS, len(PORT_OFFSETS)):
             self.launch(topology, offset)
+            self.while_starting()
             while self.process.poll() is None:
                 if self.state.get("phase") == "ready":
                     # From now on the very build that runs, whatever becomes of the file.

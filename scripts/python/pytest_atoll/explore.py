@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 import pytest
 
-from . import like, program
+from . import like, program, sdk_models
 from .call_sites import CallSites
 from .client_hooks import ClientHooks
 from .moto_resets import DeferredReset
@@ -57,6 +57,7 @@ def install(config: pytest.Config, arguments: list[str], kept_urls: list[str]) -
         if url.path:
             config.pluginmanager.register(resets, "atoll-resets")
     hooks.hook_botocore(endpoint)
+    sdk_models.share(patch)
     # Without a path, the explorer starts the whole command for each trial.
     if url.path:
         if config.pluginmanager.hasplugin("xdist"):

@@ -9,7 +9,6 @@ from http.client import HTTPConnection, HTTPException
 import pytest
 
 from .atoll import Atoll
-from .cleanup import LIST_HEADERS
 
 FIXTURE_REGIONS = ["us-east-1", "eu-west-1", "ap-northeast-1"]
 TIMEOUT_SECONDS = 60
@@ -46,7 +45,8 @@ class MotoRegions:
         if region in self.cluster.ports:
             return
         headers = {
-            **LIST_HEADERS,
+            "X-Amz-Target": "DynamoDB_20120810.ListTables",
+            "Content-Type": "application/x-amz-json-1.0",
             "X-Amz-Date": "20200101T000000Z",
             "Authorization": f"AWS4-HMAC-SHA256 Credential=local/20200101/{region}/dynamodb/"
             "aws4_request, SignedHeaders=host, Signature=0",

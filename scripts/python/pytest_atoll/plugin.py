@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from . import credentials, explore, like, options
+from . import credentials, explore, like, options, redirect
 from .atoll import Atoll
 from .attached import AttachedAtoll
 from .moto_regions import FIXTURE_REGIONS, MotoRegions
@@ -90,7 +90,9 @@ def start_suite(config, chosen, directory):
             config.stash[NOTICES].warnings.append(OWN_CLUSTER)
         file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
         with on_terminal(config):
-            cluster = Atoll(directory, file, not chosen.atoll_no_immediate, like.up_options(chosen))
+            cluster = Atoll(
+                directory, file, not chosen.atoll_no_immediate, like.up_options(chosen),
+                redirect.import_botocore)
         config.add_cleanup(cluster.stop)
     if name == default and not (running and os.environ.get(like.EXEC_VARIABLE)):
         cluster.region_limit = 3

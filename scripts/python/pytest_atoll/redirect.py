@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import importlib
 import urllib.parse
 from collections.abc import Callable
 from typing import Any
@@ -9,6 +11,12 @@ from typing import Any
 import pytest
 
 TARGETS = ("DynamoDB_20120810.", "DynamoDBStreams_20120810.")
+
+
+def import_botocore() -> None:
+    """This takes about as long as the start of a cluster, so the two can overlap."""
+    with contextlib.suppress(ImportError):
+        importlib.import_module("botocore.session")
 
 
 class Redirect:

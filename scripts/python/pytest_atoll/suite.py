@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import pytest
 
-from . import environment, like
+from . import environment, like, sdk_models
 from .atoll import Atoll
 from .attached import AttachedAtoll
 from .cleanup import Cleanup
@@ -64,6 +64,7 @@ class Suite:
             if name not in OTHER_ENDPOINTS:
                 self.patch.setenv(name, value)
         self.redirect.install(self.patch)
+        sdk_models.share(self.patch)
         config.pluginmanager.register(self, "atoll-suite")
         if not self.keeps_tables:
             config.pluginmanager.register(self.cleanup, "atoll-cleanup")

@@ -8,7 +8,7 @@ from typing import NamedTuple
 import pytest
 
 from . import api
-from .program import AtollError
+from .connections import Connections
 from .summary import Summary
 from .traffic import Traffic
 
@@ -29,6 +29,7 @@ class Tolerated:
     def __init__(self, port: int, summary: Summary, traffic: Traffic, is_shared: bool):
         """`is_shared` means that other xdist workers send requests to the same cluster."""
         self.port = port
+        self.connections = Connections()
         self.summary = summary
         self.traffic = traffic
         self.is_shared = is_shared
@@ -38,8 +39,12 @@ class Tolerated:
 
     def new_requests(self) -> Counter[Request]:
         try:
-            report = api.request(self.port, "GET", "/_atoll/tolerated")
-        except AtollError:
+            status, report = self.connections.get(
+                self.port, "/_atoll/tolerated", api.TIMEOUT_SECONDS
+            )
+        except OSError:
+            status = 0
+        if status != 200:
             # A test may have stopped the gateway. The next poll catches up.
             return Counter()
         before, self.counts = self.counts, Counter({OMITTED: report["omitted"]})
@@ -57,6 +62,9 @@ class Tolerated:
             elif (request.operation, request.table) in sent:
                 # The xdist controller counts the requests of a shared cluster.
                 self.summary.add_tolerated(text, test, 0)
+
+    def pytest_unconfigure(self) -> None:
+        self.connections.close()
 
     def pytest_collection_finish(self) -> None:
         self.attribute("(collection)")
