@@ -8,6 +8,8 @@ import UserText
     private static let pairsPerTestMax = 50
     /// The time by which trials may get ahead of first runs.
     private static let overdraft: Int64 = 8_000_000_000
+    /// The age at which a recording with times is renewed, since a lease in it may have expired.
+    private static let recordingAgeMax: UInt64 = 10_000_000_000
     private static let saveInterval: UInt64 = 5_000_000_000
 
     private let options: ExploreOptions
@@ -197,7 +199,8 @@ import UserText
     }
 
     /// Runs a test a second time before its first trial; returns nil if it cannot be repeated.
-    private func runner(for test: String?, on job: Job) async throws(ClusterError) -> TrialRunner? {
+    private func runner(for trial: Trial, on job: Job) async throws(ClusterError) -> TrialRunner? {
+        let test = trial.test
         job.latestTrialTest = test
         if self.plan.baselines[test] == nil, let first = self.plan.firstRuns[test] {
             let second = try await job.secondRun(of: test, first: first, level: self.plan.level)
@@ -209,6 +212,17 @@ import UserText
                 )
                 if test == nil { try self.check(second, of: "the second run of the command") }
             }
+        }
+        if let first = self.plan.baselines[test]?.first,
+            let script = RivalScript(trial.injections[0], in: first),
+            self.loop.now - first.endedAt > Self.recordingAgeMax + 3 * first.nanoseconds,
+            script.requests.contains(where: { $0.body.pieces.contains(where: \.isTime) })
+        {
+            let settings = Interceptor.Settings(like: first, level: self.plan.level)
+            self.plan.renew(
+                try await job.run(test, settings, timeout: self.options.baselineTimeout),
+                of: test
+            )
         }
         return self.plan.baselines[test].map {
             TrialRunner(job: job, baseline: $0, options: self.options, level: self.plan.level)
@@ -233,7 +247,7 @@ import UserText
     private func attempt(_ trial: Trial, at site: String? = nil, on job: Job)
         async throws(ClusterError) -> Schedule.Result
     {
-        guard let runner = try await self.runner(for: trial.test, on: job) else {
+        guard let runner = try await self.runner(for: trial, on: job) else {
             return .missed(reason: SuitePlan.flakyReason)
         }
         let (run, finding) = try await runner.attempt(trial)
@@ -245,10 +259,17 @@ import UserText
         let (injection, usual) = (trial.injections[0], runner.baseline.first)
         let target = run.index(of: injection.target).map { run.exchanges[$0] }
         // Without call sites, the place has a key pattern, which generated keys can change.
-        let isOnTarget = target.map { $0.site == nil || $0.place == site } ?? false
+        let isOnTarget =
+            injection.rival != nil || injection.preemptions != nil
+            ? !run.hits.isEmpty : target.map { $0.site == nil || $0.place == site } ?? false
         let strayed = Schedule.Result.missed(reason: "because reruns send other requests")
         guard !run.hits.isEmpty else {
             self.report.skip(1, "trial", "whose fault could not take place")
+            if let rival = injection.rival, let error = run.race.rivalError {
+                return rival.isSameCall
+                    ? .missed(reason: "because a recorded write cannot be repeated: \(error)")
+                    : .impossible
+            }
             let usualError = usual.index(of: injection.target).flatMap { usual.exchanges[$0].error }
             return isOnTarget && target?.error == usualError && injection.heldFrom == nil
                 ? .impossible : strayed
@@ -260,12 +281,14 @@ import UserText
         if run.isFork { self.report.forkedTrials += 1 }
         guard var finding else {
             if trial.injections.count == 1 { self.cleanTrials.append(trial) }
+            if result == .covered { self.plan.readiness.add(injection, nil, usual: usual) }
             return result
         }
         if self.report.fails(finding), !self.report.has(finding, accepting: self.options.accepted) {
             finding = try await runner.confirm(finding, trial, isHang: run.outcome == .hung)
         }
         self.publish(finding, log: run.log)
+        if trial.injections.count == 1 { self.plan.readiness.add(injection, finding, usual: usual) }
         return finding.class == .flaky ? .missed(reason: SuitePlan.flakyReason) : result
     }
 
@@ -297,7 +320,7 @@ import UserText
         }
         self.plan.finishDiscovery()
         guard let trial = finding.trial,
-            let runner = try await self.runner(for: finding.test, on: job)
+            let runner = try await self.runner(for: trial, on: job)
         else {
             throw ClusterError("the finding's test is gone, or cannot be repeated", hint: hint)
         }

@@ -13,7 +13,7 @@ public enum ExploreCommand {
             explore: find bugs in your program by rerunning its tests with one fault at a time
             -- COMMAND …: the tests, in any language; pytest reruns single tests
             --scope SCOPE: single-region, multi-region or all (default)
-            --effect EFFECT: try only this effect, such as lost-response; may be repeated
+            --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
             --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
             --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
             --include-test-code: also aim at the requests of fixtures and test functions
@@ -54,6 +54,7 @@ public enum ExploreCommand {
             if !command.has("--fail-on") {
                 options.failingClasses = replay.failOn ?? options.failingClasses
             }
+            options.isExplicit = replay.finding.class.isDamage
             options.includesTestCode = replay.includesTestCode
             options.isWholeCommand = replay.finding.test == nil
         }

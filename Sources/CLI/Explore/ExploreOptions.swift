@@ -12,7 +12,7 @@ struct ExploreOptions: Sendable {
     var command: [String]
     private(set) var effects = Effect.allCases
     /// Whether the user has named the effects.
-    private(set) var isExplicit = false
+    var isExplicit = false
     /// Whether the user has asked for multi-region findings on tables without replicas.
     var assumesGlobalTables = false
     var failingClasses = FindingClass.allCases.filter(\.isDamage)
@@ -99,7 +99,7 @@ struct ExploreOptions: Sendable {
     private mutating func chooseEffects(_ parsed: ParsedCommand) throws(UsageError) {
         let scope =
             try parsed.choice("--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
-        let names = parsed.values("--effect").flatMap { $0.split(separator: ",").map(String.init) }
+        var names = parsed.values("--effect").flatMap { $0.split(separator: ",").map(String.init) }
         let known = Effect.allCases.map(\.name)
         if let unknown = names.first(where: { !known.contains($0) }) {
             throw UsageError(
@@ -110,7 +110,11 @@ struct ExploreOptions: Sendable {
         }
         self.isExplicit = !names.isEmpty
         self.assumesGlobalTables =
-            self.isExplicit || parsed.has("--scope") || parsed.has("--consistency")
+            names.contains { Effect(rawValue: $0)?.isMultiRegion == true } || parsed.has("--scope")
+            || parsed.has("--consistency")
+        if names.contains(Effect.race.name) {
+            names += [Effect.interleaving.name, Effect.crossRegionRace.name]
+        }
         self.effects = Effect.allCases.filter {
             (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
                 && (names.isEmpty || names.contains($0.name))

@@ -146,6 +146,10 @@ def arguments(frame: FrameType) -> list[Any]:
     return [values.get(name) for name in code.co_varnames[:count] if name not in ("self", "cls")]
 
 
+def given_values(frame: FrameType) -> list[Any]:
+    return [*arguments(frame), frame.f_locals.get("self")]
+
+
 def forwards(frame: FrameType) -> bool:
     """Whether a function only passes on a request that its caller has built; S3 has "Key" too."""
     return any(

@@ -15,6 +15,8 @@ from decimal import Decimal
 from types import FrameType
 from typing import Any
 
+from .identities import possible_ids
+
 CALLS_MAX = 5_000
 ELEMENTS_MAX = 30
 # The members with which a successful response reports that work remains.
@@ -49,6 +51,7 @@ class Call:
     def returned(self, value: Any) -> None:
         is_plain = type(value) in (list, set, int)
         self.report.update(end="returned", value=self.outline(value)[:300], isPlain=is_plain)
+        self.report["texts"] = possible_ids(value)
         status = value.get("statusCode") if type(value) is dict else None
         if type(status) in (int, str) and str(status).startswith("5"):
             self.report.update(end="raised", value=f"status {status}")

@@ -12,8 +12,9 @@ from typing import Any
 
 import pytest
 
-from .call_sites import TEST_FUNCTION, CallSites
+from .call_sites import TEST_FUNCTION, CallSites, given_values
 from .calls import Calls
+from .identities import current_client, possible_ids
 from .redirect import TARGETS
 
 ITEM_OPERATIONS = ("Item", "Items", "Query", "Scan", "Statement", "Transaction")
@@ -36,8 +37,12 @@ class ClientHooks:
         if (stack := self.sites.stack()) is None:
             return
         site = self.sites.describe(stack)
+        site["client"] = current_client()
         if self.calls and stack.level != TEST_FUNCTION:
+            count = len(self.calls.calls)
             site["call"] = self.calls.enter(stack.frames[-1])
+            if site["call"] == count:
+                site["arguments"] = possible_ids(given_values(stack.frames[-1]))
         request.headers["x-atoll-call-site"] = json.dumps(site)
 
     def observe(self, response: Any) -> Any:

@@ -14,14 +14,24 @@ from . import explore
 __tracebackhide__ = True
 
 
-def assert_no_findings(request: pytest.FixtureRequest, test: str, *options: str) -> None:
+def assert_no_findings(
+    request: pytest.FixtureRequest, test: str, *options: str, rival_test: str | None = None
+) -> None:
     """Explores another test, named by its pytest ID, and fails unless the verdict is PASS."""
     if explore.VARIABLE in os.environ:
         pytest.skip("atoll explore is already running")
     with tempfile.TemporaryDirectory(prefix="pytest-atoll-") as folder:
         command = [explore.find_program(), "explore", *options, "--output", folder]
         done = subprocess.run(
-            [*command, "--", sys.executable, "-m", "pytest", test],
+            [
+                *command,
+                "--",
+                sys.executable,
+                "-m",
+                "pytest",
+                test,
+                *([rival_test] if rival_test else []),
+            ],
             cwd=request.config.rootpath,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

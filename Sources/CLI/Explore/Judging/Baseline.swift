@@ -53,7 +53,16 @@ struct Baseline: Sendable {
         let calls = [self.first, self.second].map { run in
             run.index(of: exchange.id).flatMap { run.call(of: run.exchanges[$0]) }
         }
-        return calls[0] == calls[1] ? calls[0] : nil
+        return calls[0]?.end == calls[1]?.end && calls[0]?.value == calls[1]?.value ? calls[0] : nil
+    }
+
+    /// The attributes that have other values after the same write of the second run.
+    func varyingPaths(after version: Version) -> [String] {
+        let other = self.secondVersions[version.item]?.first(where: version.corresponds)
+        return version.change.after.paths(
+            differingFrom: other?.change.after ?? .null,
+            includesTimes: true
+        )
     }
 
     /// Whether a write of the first run gives an attribute the same value in every run.
@@ -151,9 +160,13 @@ extension JSONValue {
         }
     }
 
-    /// Whether a value looks like an ISO date, or like epoch seconds or a fraction of them.
-    fileprivate var isTime: Bool {
-        let text = Array((self.scalarText ?? "").utf8)
+    var isTime: Bool { self.scalarText?.isTime == true }
+}
+
+extension String {
+    /// Whether a text looks like an ISO date, or like epoch seconds or a fraction of them.
+    var isTime: Bool {
+        let text = Array(self.utf8.prefix(20))
         let digits = text.prefix { (0x30...0x39).contains($0) }.count
         if digits == 4 { return text.count >= 10 && text[4] == 0x2D && text[7] == 0x2D }
         return [10, 13, 16, 19].contains(digits) && (text[0] == 0x31 || text[0] == 0x32)

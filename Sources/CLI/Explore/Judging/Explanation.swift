@@ -65,6 +65,9 @@ extension Verdict {
         switch self.injection.effect {
         case .failover: "The program failed over to a region that lacked its latest write."
         case .activeActive: "One operation ran in another region, which lacked the latest write."
+        case .race, .crossRegionRace: "Two calls ran at once."
+        case .crash: "The call stopped, and ran again."
+        case .interleaving: "The test's threads or tasks ran in the order below."
         case .lostResponse: "The write was applied, but its response was lost."
         case .lateWrite: "The write timed out, and was applied later."
         case .error where self.injection.variant == .persistent:
@@ -97,7 +100,10 @@ extension Verdict {
 
     var whyAllowed: String {
         switch self.injection.effect {
-        case .failover, .activeActive:
+        case .race, .interleaving: "Other callers can write between any two requests."
+        case .crash:
+            "A process can end between any two writes, and Lambda, SQS or a user then retries."
+        case .failover, .activeActive, .crossRegionRace:
             "Regions replicate asynchronously and check conditions locally; the last write wins."
         case .lostResponse: "DynamoDB may do this on any 500 or timeout."
         case .lateWrite, .transactionInProgress: "DynamoDB may do this on any timeout."
@@ -125,7 +131,10 @@ extension Verdict {
             return "replace the item with one write or a transaction, and delete nothing on errors."
         }
         return switch self.injection.effect {
-        case .failover, .activeActive:
+        case .race, .interleaving:
+            "an update expression such as ADD, or a condition on the value that was read."
+        case .crash: "one transaction for these writes, or writes that a second attempt completes."
+        case .failover, .activeActive, .crossRegionRace:
             self.allowsStrongTables
                 ? "write each item in one region only, or use a strongly consistent (MRSC) table."
                 : "write each item in one region only."
@@ -163,5 +172,5 @@ extension Verdict {
 
 extension JSONValue {
     /// The size of a list or set in DynamoDB JSON.
-    fileprivate var elementCount: Int? { self.members?.first?.value.array?.count }
+    var elementCount: Int? { self.members?.first?.value.array?.count }
 }

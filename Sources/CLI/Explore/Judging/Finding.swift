@@ -39,6 +39,9 @@ struct Finding: Codable, Sendable {
     var aliases: [String]?
     /// Whether a replay on MRSC tables can show a fix.
     var suggestsStrongTables: Bool?
+    /// The request's name in the coverage and in the readiness table.
+    var site: String?
+    var interleaving: Interleaving?
 
     init(_ kind: FindingClass, of test: String?, _ what: String) {
         (self.class, self.test, self.what) = (kind, test, Escape.terminal(what, max: 1_000))
@@ -53,7 +56,8 @@ struct Finding: Codable, Sendable {
         (self.why, self.fix) = (verdict.whyAllowed, verdict.usualFix)
         // A helper that drops a cursor is at fault itself, whichever caller has built the request.
         let isOfHelper = effect.kind == .remainder && verdict.kind.isDamage
-        let frame = isOfHelper ? exchange.site?.frames[0] : exchange.site?.origin
+        let frame = isOfHelper ? exchange.site?.frames[0] : verdict.frame ?? exchange.site?.origin
+        self.site = exchange.place
         (self.file, self.line, self.stack) = (frame?.file, frame?.line, exchange.site?.frames)
         if case .failed(let failure) = verdict.outcome {
             self.assertion = failure.text ?? failure.message
@@ -96,6 +100,10 @@ struct Finding: Codable, Sendable {
     var cause: String {
         guard let file = self.file, let effect = self.effect else {
             return String(self.fingerprint.drop { $0 != " " })
+        }
+        // One transaction closes all gaps between a function's writes.
+        if effect == .crash, let function = self.function, !function.isEmpty {
+            return " crash \(file) \(function)"
         }
         // One `except` handles all errors, so they need only one line.
         let family =

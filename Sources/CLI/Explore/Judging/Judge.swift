@@ -7,12 +7,18 @@ enum FindingClass: String, JSONEnum {
     case wrongResult = "wrong-result"
     /// Data would be lost if the table had replicas.
     case lossIfGlobal = "loss-if-global"
+    /// A race or crash has damaged data, unless Atoll has misread the call's bounds or result.
+    case possibleLoss = "possible-loss"
+    /// Two callers have deleted one item, or one has copied an outdated value into a new item.
+    case minorRace = "minor-race"
+    /// A crash has left an orphan, a gap in a sequence or a lock.
+    case crashLeftover = "crash-leftover"
     /// An update or condition that the test has supplied does not survive a retry.
     case testExpression = "test-expression"
     /// A cache has missed, dropped or replaced an entry.
     case cacheEntry = "cache-entry"
     case partialResult = "partial-result"
-    /// The test expects whole items in the order of a batch's keys.
+    /// The test expects a batch's items, or its own threads, in a particular order.
     case resultOrder = "result-order"
     case readBack = "read-back"
     case replicationLag = "replication-lag"
@@ -40,6 +46,8 @@ struct Verdict: Sendable {
     /// Whether MRSC is an option, which it is not for a test with transactions.
     var allowsStrongTables = true
     var outcome: Run.Outcome
+    /// The line to blame, if it is not the one that built the request.
+    var frame: Frame?
 }
 
 /// Classifies a trial by the data, the requests, the program's result and the test's result.
@@ -95,7 +103,7 @@ struct Judge {
             if effect != .lateWrite { verdict.retry = self.retry(of: index) }
         } else if effect.kind == .staleData || effect.kind == .rejection, kind.isDamage,
             self.run.outcome != .hung,
-            exchange.site?.isNamed(["cache", "cached", "caching"]) == true
+            exchange.site?.isOfCache == true
         {
             verdict.kind = .cacheEntry
         }
@@ -113,6 +121,7 @@ struct Judge {
         }
         let isRaised = self.run.reportsError(of: index)
         switch kind {
+        case .secondCaller: preconditionFailure("races and crashes have their own judges")
         case .otherRegion: return .replicationLag
         case .staleData: return self.staleResult(at: index)
         case .ordering

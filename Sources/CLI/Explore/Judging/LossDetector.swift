@@ -63,7 +63,7 @@ struct LossDetector {
             case .staleData: self.writeBack(of: index)
             case .remainder: self.dropped(from: index)
             case .rejection: self.swallowed(index) ?? self.writeBack(of: index)
-            case .ordering: nil
+            case .ordering, .secondCaller: nil
             }
         return loss ?? self.vanished(around: index)
     }

@@ -1,7 +1,7 @@
 import JSON
 
 /// A line of the user's code.
-struct Frame: Codable, Equatable, Sendable {
+struct Frame: Codable, Hashable, Sendable {
     var file: String
     var line: Int
     var function: String
@@ -10,7 +10,7 @@ struct Frame: Codable, Equatable, Sendable {
 }
 
 /// The line of the user's code that made a request, from the header `x-atoll-call-site`.
-struct CallSite: Codable, Equatable, Sendable {
+struct CallSite: Codable, Hashable, Sendable {
     var file: String
     var line: Int
     var function: String
@@ -26,6 +26,10 @@ struct CallSite: Codable, Equatable, Sendable {
     var call: Int?
     /// What the test has passed in for the request: `update`, `condition` or `return-values`.
     var testExpressions: [String]?
+    /// With a call's first request: the texts in its arguments that can be generated IDs.
+    var arguments: [String]?
+    /// The thread and the task, by numbers that grow with the time of their start.
+    var client: [Int]?
 
     var frames: [Frame] {
         [Frame(file: self.file, line: self.line, function: self.function)] + (self.callers ?? [])
@@ -35,6 +39,8 @@ struct CallSite: Codable, Equatable, Sendable {
     var origin: Frame {
         self.frames.dropFirst(max(0, self.helperCount ?? 0)).first ?? self.frames[0]
     }
+
+    var isOfCache: Bool { self.isNamed(["cache", "cached", "caching"]) }
 
     /// Whether a file or function on the stack has one of these words in its name.
     func isNamed(_ words: Set<String>) -> Bool {
@@ -56,6 +62,8 @@ struct ProgramCall: Codable, Equatable, Sendable {
     var isOpaque: Bool?
     /// Whether the program read or returned a cursor or unprocessed items; nil if unknown.
     var sawRemainder: Bool?
+    /// The texts in the value that can be generated IDs.
+    var texts: [String]?
 }
 
 extension String {

@@ -7,6 +7,12 @@ import RequestFaults
 /// cases are in the order of their trials, starting with those that find the most bugs.
 enum Effect: String, JSONEnum {
     case lostResponse = "lost-response"
+    /// Another caller writes between a call's read and its write.
+    case race
+    /// A call stops after some of its writes, and runs again.
+    case crash
+    /// The test's own threads or tasks send their requests in another order.
+    case interleaving
     case staleRead = "stale-read"
     case staleIndex = "stale-index"
     case unprocessed
@@ -28,6 +34,8 @@ enum Effect: String, JSONEnum {
     case activeActive = "active-active"
     /// A failover to a region that has only one of a transaction's writes.
     case partialTransaction = "partial-transaction"
+    /// Another caller runs in another region at the same time.
+    case crossRegionRace = "cross-region-race"
 
     /// What the program has to cope with, which decides how a trial is judged.
     enum Kind {
@@ -39,6 +47,8 @@ enum Effect: String, JSONEnum {
         /// The request succeeds, and its response says that work remains.
         case remainder
         case otherRegion
+        /// DynamoDB works as usual, but the call is not alone.
+        case secondCaller
         /// Only the order, time or number of deliveries changes.
         case ordering
     }
@@ -50,7 +60,8 @@ enum Effect: String, JSONEnum {
             .rejection
         case .staleRead, .staleIndex: .staleData
         case .unprocessed, .failedStatement, .shortPage, .emptyRecords: .remainder
-        case .failover, .activeActive, .partialTransaction: .otherRegion
+        case .failover, .activeActive, .partialTransaction, .crossRegionRace: .otherRegion
+        case .race, .crash, .interleaving: .secondCaller
         case .reorderedBatch, .duplicateDelivery, .delay: .ordering
         }
     }
@@ -61,6 +72,7 @@ enum Effect: String, JSONEnum {
     /// The name under which findings are grouped: effects with the same fix share it.
     var family: String {
         if self.isMultiRegion { return "multi-region" }
+        if self == .interleaving { return Self.race.name }
         return self.kind == .unconfirmedWrite ? Self.lostResponse.name : self.name
     }
 
@@ -106,6 +118,10 @@ struct Injection: Codable, Hashable, Sendable {
     ///
     /// The response gets another value in this attribute, to show whether a write depends on it.
     var probedAttribute: String?
+    /// For a race or a crash.
+    var rival: Rival?
+    /// For an interleaving, in the order of their steps.
+    var preemptions: [Preemption]?
 }
 
 /// One run of one test with faults.

@@ -64,6 +64,8 @@ struct Planner {
             }
         }
         var result = order.flatMap { groups[$0] ?? [] }
+        result += RacePlanner(run, of: test, level: level).candidates
+        result += run.interleavings(of: test, level: level)
         if run.hasTriggers, self.effects.contains(.duplicateDelivery),
             let write = (exchanges.filter { $0.isOfProgram(at: level) } + exchanges)
                 .first(where: \.request.isWrite)
@@ -189,6 +191,8 @@ struct Planner {
         case .error, .throttle, .delay, .transactionConflict, .expiredIterator: return isSuccess
         // This effect belongs to a test, not to a request.
         case .duplicateDelivery: return false
+        // These belong to a call or a thread, and have planners of their own.
+        case .race, .crash, .crossRegionRace, .interleaving: return false
         case .failover: return write != nil
         case .activeActive:
             return write != nil

@@ -39,6 +39,13 @@ struct Run: Sendable {
     var calls: [ProgramCall] = []
     /// What the test has printed, and its failure.
     var log = ""
+    /// The tables that the run has created, each with the number of earlier requests on items.
+    var createdTables: [(name: String, position: Int)] = []
+    var race = RaceRecord()
+    /// Whether a ``ClientScheduler`` has ordered the requests.
+    var isScheduled = false
+    /// By the event loop's clock.
+    var endedAt: UInt64 = 0
 
     var hasFailed: Bool { self.outcome != .passed && self.outcome != .skipped }
 
@@ -118,6 +125,9 @@ struct Exchange: Sendable {
     var readsGlobalIndex = false
     var isOfGlobalTable = false
     var isOfStrongTable = false
+    /// The request, if it is a write.
+    var body = JSONValue.null
+    var turn: Turn?
 
     struct Item: Sendable {
         var id: ItemID

@@ -43,6 +43,16 @@ struct Schedule {
         self.tests.insert((test, cost, Set(candidates.map(\.goal)), candidates), at: position)
     }
 
+    /// Adds a trial to its test, unless that has been removed.
+    mutating func append(_ candidate: Candidate) {
+        guard let index = self.tests.firstIndex(where: { $0.name == candidate.trial.test }) else {
+            return
+        }
+        self.states[candidate.goal, default: State()].candidateCount += 1
+        self.tests[index].goals.insert(candidate.goal)
+        self.tests[index].left.append(candidate)
+    }
+
     /// Drops the trials of a test that cannot be explored; its goals stay open for other tests.
     mutating func remove(_ test: String?, reason: String) {
         guard let index = self.tests.firstIndex(where: { $0.name == test }) else { return }
@@ -159,7 +169,7 @@ struct Schedule {
         let usable = clean.filter { trial in
             trial.injections.allSatisfy {
                 !$0.effect.isMultiRegion && $0.effect != .delay && $0.variant == nil
-                    && $0.probedAttribute == nil
+                    && $0.probedAttribute == nil && $0.effect.kind != .secondCaller
             }
         }
         let groups = Dictionary(grouping: usable, by: { $0.test ?? "" }).sorted { $0.key < $1.key }

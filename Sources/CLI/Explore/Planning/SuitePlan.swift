@@ -9,6 +9,8 @@ struct SuitePlan {
 
     private let options: ExploreOptions
     var schedule = Schedule()
+    var readiness = Readiness()
+    private var rivals = RivalPool()
     /// The passing runs that sent requests on items, by test; nil is the whole command.
     private(set) var firstRuns: [String?: Run] = [:]
     private(set) var baselines: [String?: Baseline] = [:]
@@ -95,6 +97,14 @@ struct SuitePlan {
         }
     }
 
+    /// Replaces a test's first run by a newer one that has sent the same requests.
+    mutating func renew(_ run: Run, of test: String?) {
+        guard let old = self.baselines[test], run.problem == nil,
+            run.exchanges.map(\.id) == old.first.exchanges.map(\.id)
+        else { return }
+        self.baselines[test] = Baseline(run, old.second)
+    }
+
     /// Decides what the program is, once every test has run.
     mutating func finishDiscovery() {
         if !self.hasProgram,
@@ -121,7 +131,12 @@ struct SuitePlan {
         self.schedule.add(candidates, of: test, cost: run.nanoseconds)
         if run.problem != nil {
             self.schedule.remove(test, reason: "because the test fails without a fault")
+            return
         }
+        let races = RacePlanner(run, of: test, level: self.level)
+        self.readiness.add(races)
+        guard self.options.effects.contains(.race) else { return }
+        for candidate in self.rivals.add(races) { self.schedule.append(candidate) }
     }
 
     // MARK: Progress
@@ -133,14 +148,17 @@ struct SuitePlan {
             + self.schedule.finishedTests
         return SavedProgress(
             covered: self.schedule.covered,
-            finishedTests: finished.filter { !self.truncatedTests.contains($0) },
+            finishedTests: finished.filter {
+                !self.truncatedTests.contains($0) && !self.rivals.tests.contains($0)
+            },
             hasTransactions: self.schedule.allowsConflicts,
-            level: self.hasProgram ? self.level ?? 0 : nil
+            level: self.hasProgram ? self.level ?? 0 : nil,
+            readiness: self.readiness
         )
     }
 
     mutating func resume(from progress: SavedProgress) {
-        self.earlier = progress
+        (self.earlier, self.readiness) = (progress, progress.readiness)
         self.schedule.markCovered(progress.covered)
         if progress.hasTransactions { self.schedule.allowsConflicts = true }
         if let level = progress.level {
@@ -161,6 +179,7 @@ struct SuitePlan {
         coverage.testsLeft += self.hungCount + (isMostlyFailing ? self.failedCount : 0)
         coverage.faultsFromEarlierRuns = self.earlier.covered.count
         report.coverage = coverage
+        report.readiness = self.readiness.table(open: self.schedule.open.keys)
         report.trialsLeft = self.schedule.open.values.count { $0 == nil }
         report.skip(unplanned, "test", reasonToStop)
         report.skip(report.trialsLeft, "trial", reasonToStop)

@@ -66,7 +66,10 @@ struct ReplayFile: Codable, Sendable {
         func literal(_ text: String) -> String {
             String(decoding: JSONValue.string(text).serialized(), as: UTF8.self)
         }
-        let arguments = ([test] + options.dropFirst()).map(literal).joined(separator: ", ")
+        let rivalTest = self.finding.trial?.injections[0].rival?.borrowed?.test
+        let arguments =
+            ([test] + options.dropFirst()).map(literal).joined(separator: ", ")
+            + (rivalTest.map { ", rival_test=" + literal($0) } ?? "")
         return """
             \(comment)from pytest_atoll.regression import assert_no_findings
 

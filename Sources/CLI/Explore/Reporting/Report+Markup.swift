@@ -2,6 +2,21 @@ import CommandKit
 import UserText
 
 extension Report {
+    private static let style = """
+        :root { color-scheme: light dark; font: 16px/1.45 system-ui, sans-serif; }
+        body { max-width: 56rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere; }
+        h1 { font-size: 1.4rem; } h2 { font-size: 1.1rem; } h3 { font-size: 1rem; margin: 0; }
+        article { border-left: 4px solid #888; background: #8881; }
+        article { padding: .7rem 1rem; margin: 1rem 0; }
+        .data-loss { border-color: #d33; } .wrong-result { border-color: #e90; }
+        article p { margin: .3rem 0 0; } code, pre { white-space: pre-wrap; font-size: .85rem; }
+        summary { cursor: pointer; font-weight: 600; margin: 1rem 0; }
+        table { border-collapse: collapse; font-size: .85rem; margin: .6rem 0; }
+        table { display: block; overflow-x: auto; white-space: nowrap; }
+        th, td { text-align: left; padding: .15rem .7rem; border-bottom: 1px solid #8884; }
+        article td { font-family: monospace; } td.fails { color: #e44; font-weight: 600; }
+        """
+
     /// One test case for each finding and note, and one for the exploration itself.
     var junit: String {
         func testCase(_ name: String, _ finding: Finding?, _ element: String?, _ lines: [String])
@@ -55,7 +70,7 @@ extension Report {
                     "<article class=\"\(finding.class.rawValue)\">"
                         + "<h3>\(Escape.xml(finding.title))</h3>"
                         + "<code>\(Escape.xml(finding.location))</code>"
-                        + finding.details.map { "<p>\(Escape.xml($0))</p>" }.joined()
+                        + finding.htmlDetails
                         + assertion(finding.assertion ?? "")
                         + "</article>\n"
                 }
@@ -67,6 +82,7 @@ extension Report {
                 : "<details><summary>\(title) (\(findings.count))</summary>"
                     + cards(findings) + "</details>"
         }
+        let writes = self.readiness.cells.html
         let problem = self.problem.map {
             "\($0.message)\n\($0.hint)".split(separator: "\n").map { Escape.xml(String($0)) }
         }
@@ -75,21 +91,13 @@ extension Report {
             <html lang="en"><meta charset="utf-8">
             <meta name="viewport" content="width=device-width, initial-scale=1">
             <title>atoll explore: \(self.verdict.rawValue)</title>
-            <style>
-            :root { color-scheme: light dark; font: 16px/1.45 system-ui, sans-serif; }
-            body { max-width: 56rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere; }
-            h1 { font-size: 1.4rem; } h2 { font-size: 1.1rem; } h3 { font-size: 1rem; margin: 0; }
-            article { border-left: 4px solid #888; background: #8881; }
-            article { padding: .7rem 1rem; margin: 1rem 0; }
-            .data-loss { border-color: #d33; } .wrong-result { border-color: #e90; }
-            article p { margin: .3rem 0 0; } code, pre { white-space: pre-wrap; font-size: .85rem; }
-            summary { cursor: pointer; font-weight: 600; margin: 1rem 0; }
-            </style>
+            <style>\(Self.style)</style>
             <h1>\(Escape.xml(self.summary))</h1>
             <p><code>atoll explore -- \(Escape.xml(self.command.shellLine))</code></p>
             <p>\(Escape.xml(self.coverage?.text ?? ""))</p>
             \(problem.map { "<pre>\($0.joined(separator: "\n"))</pre>" } ?? "")
             \(cards(self.findings))
+            \(self.readiness.isEmpty ? "" : "<h2>What each write has survived</h2>" + writes)
             \(folded("Accepted findings", self.accepted))
             \(folded("Notes, which do not fail the run", self.notes))
             \(untried.isEmpty ? "" : "<h2>Not tried</h2>")
@@ -97,5 +105,26 @@ extension Report {
             </html>
 
             """
+    }
+}
+
+extension Finding {
+    fileprivate var htmlDetails: String {
+        "<p>\(Escape.xml(self.what))</p>\(self.interleaving?.rows.html ?? "")"
+            + self.advice.map { "<p>\(Escape.xml($0))</p>" }.joined()
+    }
+}
+
+extension [[String]] {
+    /// A table whose first row is its heading.
+    fileprivate var html: String {
+        let rows = self.enumerated().map { number, cells in
+            cells.map { cell in
+                let tag = number == 0 ? "th" : "td"
+                let mark = cell == Readiness.Result.failed.rawValue ? " class=\"fails\"" : ""
+                return "<\(tag)\(mark)>\(Escape.xml(cell))</\(tag)>"
+            }.joined()
+        }
+        return "<table>\(rows.map { "<tr>\($0)</tr>" }.joined())</table>"
     }
 }

@@ -8,9 +8,13 @@ extension Finding {
             .joined(separator: "  ")
     }
 
-    /// What happened, why DynamoDB may do that, the fix, and the commands to go on with.
     var details: [String] {
-        var lines = [self.what] + [self.why, self.fix.map { "Usual fix: \($0)" }].compactMap { $0 }
+        [self.what] + (self.interleaving?.rows.aligned ?? []).map { "    " + $0 } + self.advice
+    }
+
+    /// Why DynamoDB may do that, the fix, and the commands to go on with.
+    var advice: [String] {
+        var lines = [self.why, self.fix.map { "Usual fix: \($0)" }].compactMap { $0 }
         if let injections = self.trial?.injections, injections.count > 1 {
             let faults = injections.map { "\($0.effect.name) on \($0.target.operation)" }
             lines.append("It takes two faults: \(faults.joined(separator: " and ")).")
@@ -35,6 +39,7 @@ extension Finding {
 
 extension Report {
     private static let notesMax = 10
+    private static let writesMax = 20
 
     /// The verdict in one line, as in `FAIL: 2 findings in 61 trials of 6 tests, 7.2 s`.
     var summary: String {
@@ -82,6 +87,7 @@ extension Report {
             }
             blocks.append(lines.joined(separator: "\n"))
         }
+        if !self.readiness.isEmpty { blocks.append(self.readinessText) }
         if !self.notTried.isEmpty {
             blocks.append(
                 (["Not tried:"] + self.omissions.map { "  " + $0 }).joined(separator: "\n")
@@ -100,6 +106,17 @@ extension Report {
             self.verdict == .pass ? style.green : self.verdict == .fail ? style.red : style.yellow
         blocks.append(end + paint(self.summary) + (page.map { "\nReport: \($0)" } ?? ""))
         return blocks.joined(separator: "\n\n") + "\n"
+    }
+
+    private var readinessText: String {
+        let rows = [true, false].flatMap { fails in
+            self.readiness.filter { $0.results.values.contains(.failed) == fails }
+        }
+        let rest = rows.count - Self.writesMax
+        let lines =
+            Array(rows.prefix(Self.writesMax)).cells.aligned
+            + (rest > 0 ? ["and \(rest) more in the report"] : [])
+        return (["What each write has survived:"] + lines).joined(separator: "\n  ")
     }
 
     /// Workflow commands with which GitHub Actions marks each call site.
@@ -123,5 +140,14 @@ extension Report {
                 return "::error \(place ?? "")title=\(title)::\(Escape.annotation(message))\n"
             }
             .joined()
+    }
+}
+
+extension [[String]] {
+    /// The lines of a table whose first row is its heading.
+    fileprivate var aligned: [String] {
+        var table = ReportTable(indent: 0, headings: self.first ?? [])
+        for row in self.dropFirst() { table.row(row.map { .plain($0) }) }
+        return table.rendered(.plain).split(separator: "\n").map(String.init)
     }
 }

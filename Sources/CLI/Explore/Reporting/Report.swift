@@ -47,6 +47,7 @@ struct Report: Codable, Sendable {
     var problem: Problem?
     /// Nil for a replay, and if the command could not be explored.
     var coverage: Coverage?
+    var readiness: [Readiness.Row] = []
     /// Whether the same command would continue this exploration.
     var canResume = false
     /// The classes that fail the run.
@@ -110,6 +111,9 @@ struct Report: Codable, Sendable {
             }
             self[keyPath: list] = ranked
         }
+        // A race in one region is one across two as well.
+        let racing = Set(self.findings.filter { $0.effect == .race }.map(\.site))
+        self.notes.removeAll { $0.effect == .crossRegionRace && racing.contains($0.site) }
         // An accepted finding must not hide a new one at its line that could not be confirmed.
         let causes = Set(self.findings.map(\.cause))
         self.notes.removeAll { causes.contains($0.cause) }

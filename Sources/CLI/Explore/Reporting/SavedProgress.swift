@@ -13,6 +13,7 @@ struct SavedProgress: Codable, Sendable {
     /// The level of the code under test; nil while that is undecided.
     var level: Int?
     var findings: [Finding] = []
+    var readiness = Readiness()
 }
 
 /// Stores the progress of one command line, which is valid only while the user's code is unchanged.

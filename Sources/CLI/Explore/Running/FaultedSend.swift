@@ -64,7 +64,8 @@ import RequestFaults
             }
         case .failedStatement: return await self.failLastStatement()
         // The interceptor causes these around the request.
-        case .delay, .duplicateDelivery, .failover, .activeActive, .partialTransaction:
+        case .delay, .duplicateDelivery, .failover, .activeActive, .partialTransaction, .race,
+            .crash, .interleaving, .crossRegionRace:
             var response = await self.forward(nil, nil)
             response?.isFaulted = true
             return response

@@ -5,7 +5,6 @@ import Emulators
 import EventLoop
 import HTTP
 import JSON
-import Primitives
 import RequestFaults
 import TemporaryClusters
 
@@ -23,9 +22,13 @@ import TemporaryClusters
         var level: Int?
         /// The tables of the baseline, by number.
         var tableNames: [Int: String] = [:]
+        var rival: RivalScript?
+        /// Orders the requests of the test's threads and tasks.
+        var isScheduled: Bool
 
         init(like baseline: Run? = nil, level: Int? = nil) {
             (self.tableNames, self.level) = (baseline?.tableNames ?? [:], level)
+            self.isScheduled = baseline?.isScheduled == true
         }
     }
 
@@ -39,7 +42,9 @@ import TemporaryClusters
     private let loop: EventLoop
     private let split: RegionSplit
     private let turnstile = Turnstile()
-    private let tokenSalt = UInt64.random(in: 0...UInt64.max)
+    private let tokens = TransactionTokens()
+    private var player: RivalPlayer?
+    private let scheduler: ClientScheduler?
 
     private(set) var recorder: RequestRecorder
     private var run: Run {
@@ -59,11 +64,15 @@ import TemporaryClusters
         _ cluster: RunCluster,
         _ tables: ClusterTables,
         _ recorder: RequestRecorder,
+        scheduler: ClientScheduler?,
         on loop: EventLoop
     ) {
-        self.recorder = recorder
+        (self.recorder, self.scheduler) = (recorder, scheduler)
         (self.settings, self.cluster, self.tables, self.loop) = (settings, cluster, tables, loop)
         self.split = RegionSplit(cluster, tables)
+        self.player = settings.rival.map {
+            RivalPlayer($0, tables, self.split, tokens: self.tokens, isStrong: settings.isStrong)
+        }
     }
 
     func enter(_ phase: Phase) async {
@@ -78,6 +87,16 @@ import TemporaryClusters
         await self.enter(.teardown)
         self.isFinished = true
         if let failure = self.failure { throw failure }
+        if let player = self.player {
+            self.run.race = player.record
+            self.run.obstacle = self.run.obstacle ?? player.obstacle
+        }
+        self.run.isScheduled = self.scheduler != nil
+        if let injection = self.settings.injections.first, let planned = injection.preemptions,
+            self.scheduler?.preemptions.count ?? .max < planned.count
+        {
+            self.run.hits.insert(injection)
+        }
         return self.run
     }
 
@@ -91,11 +110,18 @@ import TemporaryClusters
         let summary = RequestSummary(operation: operation, body: body)
         let home = self.tables.home(of: request)
         let names = summary.tables.sorted().map { ClusterTables.Name(region: home, table: $0) }
+        var turn: Turn?
+        if let scheduler = self.scheduler, self.recorder.phase == .call, !summary.parts.isEmpty,
+            let client = request.site?.client
+        {
+            turn = await scheduler.turn(of: client)
+        }
         await self.turnstile.enter()
         let (response, isDelayed) =
             summary.parts.isEmpty && operation != "GetRecords"
             ? (await self.manage(request, operation, names.first), false)
-            : await self.intercept(request, summary, body, names)
+            : await self.intercept(request, summary, body, names, turn: turn)
+        if turn != nil { self.scheduler?.endTurn(of: self.run.exchanges.last) }
         self.turnstile.leave()
         if isDelayed { await self.loop.sleep(milliseconds: Self.delayMilliseconds) }
         return response
@@ -114,14 +140,9 @@ import TemporaryClusters
         var (body, region) = (body, region)
         if request.operation?.hasPrefix("TransactWrite") == true
             || request.operation == "ExecuteTransaction",
-            var json = try? JSONValue(parsing: request.body),
-            let token = json["ClientRequestToken"]?.string,
-            (1...36).contains(token.count)
+            let json = try? JSONValue(parsing: request.body)
         {
-            // The cluster would take a token of an earlier run for a retry, and write nothing.
-            let hash = XXHash64.hash(Array("\(self.tokenSalt) \(token)".utf8))
-            json["ClientRequestToken"] = .string("\(hash)")
-            body = json
+            body = self.tokens.replaced(in: json) ?? body
         }
         if body != nil { region = region ?? self.tables.home(of: request) }
         return await self.tables.pool.send(
@@ -140,6 +161,9 @@ import TemporaryClusters
         let isUndoable = ["Describe", "List", "CreateTable"].contains(where: operation.hasPrefix)
         if !isUndoable { self.noteTableChange() }
         guard let name else { return await self.forward(request) }
+        if operation == "CreateTable" {
+            self.run.createdTables.append((name.table, self.run.exchanges.count))
+        }
         if operation == "GetShardIterator" { self.recorder.streamTable = name.table }
         if operation == "DeleteTable", self.recorder.tables[name] != nil { await self.forget(name) }
         let response = await self.forward(request)
@@ -200,6 +224,7 @@ import TemporaryClusters
         for late in self.lateWrites { await self.land(late.request, late.index) }
         (self.lateWrites, self.isSplit, self.diversion) = ([], false, nil)
         do throws(ClusterError) {
+            try await self.player?.endCall()
             if let (injection, id) = self.duplicateDelivery.take() {
                 let report = try await self.cluster.call(SupervisorAPI.heal, .init { $0.id = id })
                 if report.healed.first?.requests?.hitCount != 0 { self.run.hits.insert(injection) }
@@ -231,7 +256,8 @@ import TemporaryClusters
         _ request: ProxyRequest,
         _ summary: RequestSummary,
         _ body: JSONValue,
-        _ names: [ClusterTables.Name]
+        _ names: [ClusterTables.Name],
+        turn: Turn?
     ) async -> (ProxyResponse?, isDelayed: Bool) {
         await self.prepare(names)
         var exchange = self.recorder.identify(
@@ -241,10 +267,13 @@ import TemporaryClusters
             home: self.tables.home(of: request)
         )
         if self.settings.isStrong { exchange.isOfStrongTable = true }
+        exchange.turn = turn
         let isTarget = self.settings.injections.contains { $0.target == exchange.id }
         guard self.recorder.admits(exchange, isTarget: isTarget) else {
             return (await self.forward(request, to: self.divertedRegion(request, names)), false)
         }
+        do throws(ClusterError) { try await self.player?.willSend(exchange, after: self.run) } catch
+        { self.failure = error }
         let index = self.run.exchanges.count
         let injection =
             exchange.firstAttempt == nil
@@ -258,6 +287,7 @@ import TemporaryClusters
             }
         }
         self.run.exchanges.append(exchange)
+        self.player?.didSend(exchange)
         await self.landLateWrites(after: exchange)
         if exchange.effect == .lateWrite {
             self.lateWrites.append((request, index, injection?.isOvertaken == true))
@@ -299,7 +329,9 @@ import TemporaryClusters
             }
         }
         let injection = injections.first { $0.target == exchange.id && $0.effect != duplicate }
-        guard let injection else { return nil }
+        guard let injection, injection.rival == nil, injection.preemptions == nil else {
+            return nil
+        }
         guard injection.effect.isMultiRegion else { return injection }
         if self.isSplit {
             if injection.effect == .partialTransaction {

@@ -70,6 +70,8 @@ import Topology
     /// The test whose trials this job should continue with, since they can share its setup.
     var latestTrialTest: String?
     var trialRunCount = 0
+    /// The serial orders of the latest test's races, with the time of the rival's recording.
+    var serialRuns: [Trial: (recordedAt: UInt64, run: Run)] = [:]
 
     init(_ options: ExploreOptions, on loop: EventLoop) async throws(ClusterError) {
         (self.options, self.loop) = (options, loop)
@@ -126,6 +128,13 @@ import Topology
     func firstRun(of test: String) async throws(ClusterError) -> Run {
         let (wasUsed, timeout) = (self.isUsed, self.options.firstRunTimeout)
         let run = try await self.run(test, .init(), timeout: timeout)
+        if run.hasConflictingClients, run.outcome != .hung {
+            var settings = Interceptor.Settings()
+            settings.isScheduled = true
+            let ordered = try await self.run(test, settings, timeout: timeout)
+            let overlaps = ordered.exchanges.contains { $0.turn?.waiting.isEmpty == false }
+            if overlaps, !ordered.hasFailed { return ordered }
+        }
         guard case .failed = run.outcome, wasUsed, self.restartsLeft > 0 else { return run }
         self.needsRestart = true
         let again = try await self.run(test, .init(), timeout: timeout)
@@ -292,11 +301,16 @@ import Topology
     ) -> Interceptor {
         var settings = settings
         settings.isStrong = self.options.isStrong
+        let preemptions = settings.isControlRun ? nil : settings.injections.first?.preemptions
+        let scheduler = ClientScheduler(preemptions ?? [], on: self.loop) { [program] in
+            program.isIdle
+        }
         let interceptor = Interceptor(
             settings,
             self.temporary.cluster,
             self.tables,
             recorder,
+            scheduler: settings.isScheduled ? scheduler : nil,
             on: self.loop
         )
         self.interceptor = interceptor
@@ -323,7 +337,7 @@ import Topology
         }
         var run = try await interceptor.finish()
         guard !self.isInterrupted else { throw ClusterError("interrupted", hint: "") }
-        (run.outcome, run.nanoseconds) = (outcome, nanoseconds)
+        (run.outcome, run.nanoseconds, run.endedAt) = (outcome, nanoseconds, self.loop.now)
         if case .finished(let message) = event {
             (run.calls, run.log) = (message.calls ?? [], message.log ?? "")
         } else {
@@ -351,7 +365,7 @@ import Topology
 extension Run {
     /// Whether restoring items undoes all that the test does from the program's first request on.
     fileprivate func isUndoable(from level: Int?) -> Bool {
-        guard level != nil, !self.hasTriggers, !self.isTruncated,
+        guard level != nil, !self.hasTriggers, !self.isTruncated, !self.isScheduled,
             let first = self.exchanges.firstIndex(where: { $0.isOfProgram(at: level) })
         else { return false }
         return self.lastTableChange <= first && self.exchanges[first].invocation != nil

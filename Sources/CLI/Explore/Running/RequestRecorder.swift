@@ -102,6 +102,7 @@ struct RequestRecorder {
         }
         exchange.isOfGlobalTable = tables.contains { $0?.isGlobal == true }
         exchange.isOfStrongTable = tables.contains { $0?.description.isStrong == true }
+        if summary.isWrite { exchange.body = body }
         exchange.invocation = request.header("amz-sdk-invocation-id")
         (exchange.limit, exchange.hasToken) = (
             body["Limit"]?.int, body["ClientRequestToken"] != nil

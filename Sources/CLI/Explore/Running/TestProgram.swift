@@ -67,6 +67,24 @@ import UserText
 
     var isRunning: Bool { self.process != nil }
 
+    /// Whether every thread of the command and of its descendants is sleeping.
+    var isIdle: Bool {
+        var pids = self.process.map { ["\($0.pid)"] } ?? []
+        while let pid = pids.popLast() {
+            for thread in Files.names(in: "/proc/\(pid)/task") {
+                let folder = "/proc/\(pid)/task/\(thread)"
+                let status = ((try? Files.read(folder + "/stat")) ?? []).split(
+                    separator: UInt8(ascii: ")")
+                ).last
+                if status?.dropFirst().first.map("RD".utf8.contains) == true { return false }
+                pids += ((try? Files.read(folder + "/children")) ?? []).split(separator: 0x20).map {
+                    String(decoding: $0, as: UTF8.self)
+                }
+            }
+        }
+        return true
+    }
+
     /// The end of what the command has printed.
     var output: String { String(decoding: Files.tail(self.log, limit: 256 << 10), as: UTF8.self) }
 

@@ -9,22 +9,36 @@ import EventLoop
     /// The level of the code under test.
     let level: Int?
 
-    /// Runs a trial; the finding is nil if the program has coped, or if no fault took place.
-    func judge(_ trial: Trial, isControlRun: Bool = false, mayFork: Bool = true)
-        async throws(ClusterError) -> (run: Run, finding: Finding?)
+    func run(_ trial: Trial, isControlRun: Bool = false, mayFork: Bool = true)
+        async throws(ClusterError) -> Run
     {
         var settings = Interceptor.Settings(like: self.baseline.first, level: self.level)
         (settings.injections, settings.isControlRun) = (trial.injections, isControlRun)
-        // The other region never catches up during a test, so a longer wait would not help.
-        let mayRecover = !trial.injections.contains(where: \.effect.isMultiRegion)
-        let timeout = self.options.timeout(for: self.baseline, allowsSlowRecovery: mayRecover)
-        let run = try await self.job.run(
+        if !isControlRun {
+            settings.rival = RivalScript(trial.injections[0], in: self.baseline.first)
+        }
+        // The other region never catches up during a test, and a rival is never undone.
+        let mayRecover = !trial.injections.contains { $0.effect.isMultiRegion || $0.rival != nil }
+        self.job.trialRunCount += 1
+        return try await self.job.run(
             trial.test,
             settings,
             forkingLike: mayFork ? self.baseline.first : nil,
-            timeout: timeout
+            timeout: self.options.timeout(for: self.baseline, allowsSlowRecovery: mayRecover)
         )
-        self.job.trialRunCount += 1
+    }
+
+    /// Runs a trial; the finding is nil if the program has coped, or if no fault took place.
+    func judge(_ trial: Trial, mayFork: Bool = true) async throws(ClusterError) -> (
+        run: Run, finding: Finding?
+    ) {
+        var run = try await self.run(trial, mayFork: mayFork)
+        if let script = RivalScript(trial.injections[0], in: self.baseline.first) {
+            let finding = try await self.finding(in: &run, of: trial, script, mayFork: mayFork)
+            return (run, finding)
+        } else if trial.injections.contains(where: { $0.effect.kind == .secondCaller }) {
+            return (run, try await self.finding(inInterleaved: run, of: trial))
+        }
         let judge = Judge(
             baseline: self.baseline,
             run: run,
@@ -38,7 +52,8 @@ import EventLoop
     func attempt(_ trial: Trial) async throws(ClusterError) -> (run: Run, finding: Finding?) {
         var result = try await self.judge(trial)
         func isDerailed(_ run: Run) -> Bool {
-            run.obstacle == nil && trial.injections.allSatisfy { run.index(of: $0.target) == nil }
+            run.obstacle == nil && run.hits.isEmpty
+                && trial.injections.allSatisfy { run.index(of: $0.rival?.call ?? $0.target) == nil }
         }
         if isDerailed(result.run), result.run.isFork {
             self.job.stopForking(trial.test)
@@ -56,11 +71,11 @@ import EventLoop
     func confirm(_ finding: Finding, _ trial: Trial, isHang: Bool) async throws(ClusterError)
         -> Finding
     {
-        var control = try await self.judge(trial, isControlRun: true).run
+        var control = try await self.run(trial, isControlRun: true)
         if control.hasFailed {
             self.job.stopForking(trial.test)
             self.job.needsRestart = true
-            control = try await self.judge(trial, isControlRun: true).run
+            control = try await self.run(trial, isControlRun: true)
         }
         if control.hasFailed { return finding.asFlaky("It also fails without the fault.") }
         for mayFork in isHang ? [false] : [true, false] {
@@ -93,6 +108,9 @@ import EventLoop
         for index in trial.injections.indices {
             trial.injections[index].target = current(trial.injections[index].target)
             trial.injections[index].heldFrom = trial.injections[index].heldFrom.map(current)
+            guard var rival = trial.injections[index].rival else { continue }
+            (rival.call, rival.otherCall) = (current(rival.call), rival.otherCall.map(current))
+            trial.injections[index].rival = rival
         }
         let result = try await self.judge(trial, mayFork: false)
         if let obstacle = result.run.obstacle { throw ClusterError(obstacle, hint: "") }

@@ -1,0 +1,84 @@
+import JSON
+import RequestFaults
+
+/// Divides a run into calls, each of which is a range of consecutive requests.
+extension Run {
+    /// The calls of the code under test that write.
+    func writingSpans(at level: Int?) -> [Range<Int>] {
+        var (spans, start) = ([Range<Int>](), 0)
+        while start < self.exchanges.count {
+            var span = self.span(from: start)
+            start = span.upperBound
+            let requests = self.exchanges[span]
+            guard requests[span.lowerBound].isOfProgram(at: level),
+                let firstWrite = requests.firstIndex(where: { !$0.changes.isEmpty })
+            else { continue }
+            if !requests[firstWrite].hasKnownCall {
+                // Earlier reads are likely to be the test's checks of the previous call.
+                let reads = requests.flatMap(\.changes).compactMap { change in
+                    requests[..<firstWrite].lastIndex { $0.concerns(change) }
+                }
+                // Plain puts whose items are then changed are likely to be the test's data.
+                let seeds = requests[firstWrite...].prefix {
+                    $0.request.parts.allSatisfy { $0.kind == .put && $0.condition == nil }
+                }
+                let seeded = seeds.flatMap(\.changes)
+                let isSeeded = requests[seeds.endIndex...].contains {
+                    seeded.contains(where: $0.concerns)
+                }
+                span = (reads.min() ?? (isSeeded ? seeds.endIndex : firstWrite))..<span.upperBound
+            }
+            spans.append(span)
+        }
+        return spans
+    }
+
+    func span(from start: Int) -> Range<Int> {
+        let end = self.exchanges.indices[(start + 1)...].first {
+            !self.exchanges[$0].continuesCall(of: self.exchanges[$0 - 1])
+        }
+        return start..<(end ?? self.exchanges.count)
+    }
+
+    /// Whether an earlier call could as well have happened at this position.
+    ///
+    /// A call that creates an item cannot, because later calls depend on it.
+    func canPostpone(_ span: Range<Int>, to position: Int) -> Bool {
+        guard span.upperBound <= position, !self.hasTriggers else { return false }
+        let between = self.exchanges[span.upperBound..<position].flatMap(\.changes)
+        let requests = self.exchanges[span]
+        return requests.flatMap(\.changes).contains { $0.before != .null }
+            && requests.allSatisfy { !between.contains(where: $0.concerns) }
+    }
+}
+
+extension Exchange {
+    var hasKnownCall: Bool { self.site?.call != nil }
+
+    var altersData: Bool { self.changes.contains { $0.before != $0.after } }
+
+    /// Whether the program learns something about the data: by a read, an error or ReturnValues.
+    var observesData: Bool {
+        self.changes.isEmpty || (self.body["ReturnValues"] ?? "NONE") != "NONE"
+    }
+
+    /// Without call sites, a call is taken to end with the write that a read follows.
+    func continuesCall(of previous: Exchange) -> Bool {
+        self.isInCall(of: previous) && self.site?.client == previous.site?.client
+            && (self.hasKnownCall || self.request.isWrite || previous.changes.isEmpty)
+    }
+}
+
+extension Collection<Exchange> {
+    /// Whether a call would send the same writes whatever the tables contain.
+    var isBlind: Bool {
+        !self.reversed().drop { $0.changes.isEmpty }.dropFirst().contains(where: \.observesData)
+    }
+}
+
+extension Exchange.Change {
+    /// Unlike the IDs of items, this also compares a rival's items with a call's.
+    func isOfSameItem(as other: Self) -> Bool {
+        self.part.table == other.part.table && self.item.key == other.item.key
+    }
+}

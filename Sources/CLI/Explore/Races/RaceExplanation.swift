@@ -1,0 +1,170 @@
+import CommandKit
+import ExperimentMetrics
+import JSON
+import RequestFaults
+import UserText
+
+/// Puts an anomaly into words.
+extension Anomaly {
+    func whatHappened(_ script: RivalScript) -> String {
+        let names = [self.culprit, script.requests[0]].map(Self.name)
+        let function = script.deciding(self.culprit).map(\.function).flatMap {
+            $0.isEmpty ? nil : $0
+        }
+        let name = function.map { Escape.terminal($0, max: 60) + "()" } ?? names[0]
+        let callers =
+            script.rival.isSameCall || names[0] == names[1]
+            ? "Two calls" + (name.map { " of \($0)" } ?? "")
+            : "\(name ?? "A call") and \(names[1] ?? "another call")"
+        let event =
+            script.injection.effect == .crash
+            ? "\(name ?? "A call") stopped before this write, and ran again."
+            : callers
+                + (script.injection.effect.isMultiRegion
+                    ? " ran at once in two regions." : " ran at once.")
+        let guess =
+            self.culprit.hasKnownCall
+            ? "" : " Without call sites, Atoll took these requests for one call."
+        return "\(event) \(self.consequence)\(guess)"
+    }
+
+    /// A fix that suits the evidence better than the effect's usual one.
+    var fix: String? {
+        switch self.evidence {
+        case .state where self.culprit.error != nil:
+            "after a failed condition, read again and retry, or report the error."
+        case .state(let difference) where difference.isGenerated:
+            "keep the count or the unique value in an item, and check it in the same transaction."
+        case .state(let difference) where difference.kind == .extra:
+            "repeat the check as the write's condition."
+        case .bothPassed, .replacedToken: "repeat the check as the write's condition."
+        case .blocked: "give the lock a lease that expires."
+        case .state, .halfFinished: nil
+        }
+    }
+
+    private var consequence: String {
+        switch self.evidence {
+        case .state(let difference):
+            return
+                "\(difference.actualText); "
+                + "one after the other they leave \(difference.expectedText)."
+        case .halfFinished(let once, let twice):
+            guard once.actualText != twice.actualText else {
+                let second =
+                    once.expectedText == twice.expectedText
+                    ? "" : ", and two leave \(twice.expectedText)"
+                return "\(once.actualText), but one call leaves \(once.expectedText)\(second)."
+            }
+            return "\(once.actualText), but one call leaves \(once.expectedText). "
+                + "\(twice.actualText), but two calls leave \(twice.expectedText)."
+        case .bothPassed(let second):
+            let result =
+                (second.end == .raised ? "raises " : "returns ")
+                + Escape.terminal(second.value, max: 60)
+            return "Both passed the check and succeeded; one after the other, the second \(result)."
+        case .replacedToken(let path):
+            return
+                "The second replaced the \(Escape.terminal(path, max: 60)) of the first; "
+                + "one after the other, it keeps it."
+        case .blocked: return "It then waited for the call that had stopped."
+        }
+    }
+
+    /// The function that the test has called, without the decorators around it.
+    static func name(of request: Exchange) -> String? {
+        let generic: Set = ["wrapper", "wrapped", "inner", "decorated", "decorator", "anonymous"]
+        let frame = request.site?.frames.last {
+            !$0.function.isEmpty && generic.isDisjoint(with: $0.function.words)
+        }
+        return frame.map { Escape.terminal($0.function, max: 60) + "()" }
+    }
+}
+
+extension CallState.Difference {
+    /// A sentence such as `points is 3`.
+    fileprivate var actualText: String {
+        let key =
+            self.change.map {
+                self.isGenerated ? KeyShape.pattern($0.item.key) : KeyText.key($0.item.key)
+            } ?? ""
+        guard case .value(let path) = self.kind else {
+            guard self.isGenerated else {
+                return "The item \(key) " + (self.kind == .extra ? "exists" : "is missing")
+            }
+            return "The table has \(Figures.count(self.counts.actual, "new item")) with \(key)"
+        }
+        let (name, value, other) = self.values(at: path)
+        if let count = value?.elementCount, count != other?.elementCount {
+            return "\(name) of \(key) has \(Figures.count(count, "element"))"
+        }
+        return "\(name) of \(key) is "
+            + (value.map { KeyText.value($0, unlike: other) } ?? "missing")
+    }
+
+    fileprivate var expectedText: String {
+        guard case .value(let path) = self.kind else {
+            return self.isGenerated
+                ? "\(self.counts.expected)" : self.kind == .extra ? "no such item" : "that item"
+        }
+        let (_, other, value) = self.values(at: path)
+        if let count = value?.elementCount, count != other?.elementCount {
+            return Figures.count(count, "element")
+        }
+        return value.map { KeyText.value($0, unlike: other) } ?? "no value"
+    }
+
+    private func values(at path: String) -> (name: String, actual: JSONValue?, expected: JSONValue?)
+    {
+        let (actual, expected) = (self.actualItem.leaves[path], self.expectedItem.leaves[path])
+        guard actual == nil, expected == nil else {
+            return (Escape.terminal(path, max: 60), actual, expected)
+        }
+        // The path has a generated name in it.
+        let name = String(path.prefix { $0 != "." })
+        return (Escape.terminal(name, max: 60), self.actualItem[name], self.expectedItem[name])
+    }
+}
+
+extension Finding {
+    init(
+        _ anomaly: Anomaly,
+        _ script: RivalScript,
+        in run: Run,
+        of trial: Trial,
+        _ baseline: Baseline
+    ) {
+        var verdict = Verdict(
+            kind: anomaly.kind,
+            injection: script.injection,
+            target: anomaly.culprit,
+            exchange: anomaly.culprit,
+            outcome: .passed
+        )
+        verdict.allowsStrongTables = !baseline.first.hasTransactions
+        verdict.frame = script.deciding(anomaly.culprit)
+        self.init(verdict, of: trial, baseline)
+        self.what = anomaly.whatHappened(script)
+        if !script.injection.effect.isMultiRegion { self.fix = anomaly.fix ?? self.fix }
+        self.interleaving = Interleaving(run.race, script, culprit: anomaly.culprit)
+    }
+}
+
+extension RivalScript {
+    /// The innermost function that makes both the write and the request on which it depends.
+    fileprivate func deciding(_ write: Exchange) -> Frame? {
+        let position = self.usualRequests.firstIndex { $0.id == write.id } ?? self.target
+        let changes = self.usualRequests[position].changes
+        let partner = self.usualRequests[..<position].last {
+            self.injection.effect == .crash
+                ? $0.altersData : $0.observesData && changes.contains(where: $0.concerns)
+        }
+        guard !self.injection.effect.isMultiRegion, let own = write.site?.frames,
+            let other = partner?.site?.frames
+        else { return nil }
+        return own.first { frame in
+            !other.contains(frame)
+                && other.contains { $0.file == frame.file && $0.function == frame.function }
+        }
+    }
+}

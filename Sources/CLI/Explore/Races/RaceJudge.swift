@@ -1,0 +1,235 @@
+import JSON
+import RequestFaults
+
+/// A result that no serial order of the callers gives.
+struct Anomaly: Sendable {
+    enum Evidence: Sendable {
+        /// The data differ from those of two complete calls.
+        case state(CallState.Difference)
+        /// After a crash, the data differ from those of one call and from those of two.
+        case halfFinished(once: CallState.Difference, twice: CallState.Difference)
+        /// Both calls succeeded, although the second ends like this after the first.
+        case bothPassed(ProgramCall)
+        /// The call replaced a value that the rival had generated and returned.
+        case replacedToken(path: String)
+        /// The call waits for a lock that the crashed call holds.
+        case blocked
+    }
+
+    var kind: FindingClass
+    var evidence: Evidence
+    /// The write to blame.
+    var culprit: Exchange
+}
+
+/// Judges a race by serializability; the test's own result does not count.
+struct RaceJudge {
+    static let versionWords: Set = ["v", "ver", "version", "rev", "revision"]
+    /// The names of code that may hand out an item only once.
+    private static let consumingWords: Set = [
+        "consume", "redeem", "claim", "pop", "take", "dequeue", "verify", "exchange", "use",
+    ]
+
+    let script: RivalScript
+    let mask: ValueMask
+    let raced: Run
+
+    private var usualResult: ProgramCall? {
+        self.script.usualRequests.first.flatMap(self.script.recording.call)
+    }
+
+    /// Whether the call waited for the rival, or told its caller of the conflict.
+    var hasCoped: Bool {
+        guard self.raced.race.reachedTarget else { return true }
+        let (result, usual) = (self.raced.raceResult, self.usualResult)
+        if result?.end == .raised, result?.value != usual?.value { return true }
+        guard self.abandonedWrite != nil else { return false }
+        return result == nil || result?.value != usual?.value
+    }
+
+    /// A write that the rival made fail, and that the call did not make up for.
+    private var abandonedWrite: Exchange? {
+        let requests = self.raced.race.callRequests
+        let usualFailures = self.script.usualRequests.filter { $0.error != nil }.map(\.stackPlace)
+        guard
+            let index = requests.lastIndex(where: {
+                $0.error != nil && !usualFailures.contains($0.stackPlace)
+            })
+        else { return nil }
+        let isRetried = requests[index...].flatMap(\.changes).contains(
+            where: requests[index].concerns
+        )
+        return isRetried && requests[index].hasKnownCall ? nil : requests[index]
+    }
+
+    func differences(from serial: Run) -> [CallState.Difference] {
+        let states = [self.raced, serial].map {
+            CallState($0.race, self.mask, ignoring: Self.versionWords)
+        }
+        return states[0].differences(from: states[1])
+    }
+
+    /// Compares the race with the run in which the rival went first.
+    func anomaly(comparedTo serial: Run) -> Anomaly? {
+        guard !self.sharesGeneratedKey(serial),
+            var anomaly = self.otherState(than: serial) ?? self.passedCheck(unlike: serial)
+        else { return nil }
+        let isGuess =
+            anomaly.culprit.hasKnownCall
+            ? self.abandonedWrite != nil
+                && (self.usualResult?.isOpaque == true || self.raced.raceResult?.end != .returned)
+            : serial.race.callRequests.map(\.kind) != self.raced.race.callRequests.map(\.kind)
+        if anomaly.culprit.site?.isOfCache == true {
+            anomaly.kind = .cacheEntry
+        } else if isGuess, anomaly.kind.isDamage {
+            anomaly.kind = .possibleLoss
+        }
+        return anomaly
+    }
+
+    private func otherState(than serial: Run) -> Anomaly? {
+        var differences = self.differences(from: serial)
+        if !self.script.rival.isSameCall, !self.script.requests.isBlind {
+            // Such a rival cannot be replayed after the call, so the other order is unknown.
+            differences = differences.filter(self.undoesRival)
+        }
+        guard
+            let difference = differences.first(where: { !$0.isGenerated })
+                ?? differences.first(where: { $0.counts.actual != $0.counts.expected })
+                ?? differences.first
+        else { return nil }
+        let requests = self.raced.race.callRequests
+        let writer = requests.last { request in
+            request.changes.contains { difference.actual?.isOfSameItem(as: $0) == true }
+        }
+        // A call that guards what matters may still copy an outdated value into its own new item.
+        let isCopy =
+            difference.isGenerated && difference.counts.actual == difference.counts.expected
+            && requests.flatMap(\.changes).contains { $0.before != .null && $0.part.isRelative }
+        let isWriterRacing = writer.map { write in
+            self.script.injection.effect.isMultiRegion
+                || requests.contains {
+                    $0.changes.isEmpty && write.changes.contains(where: $0.concerns)
+                }
+        }
+        return Anomaly(
+            kind: isCopy ? .minorRace : .dataLoss,
+            evidence: .state(difference),
+            culprit: self.abandonedWrite ?? (isWriterRacing == true ? writer : nil) ?? self.target
+        )
+    }
+
+    private var target: Exchange {
+        let usual = self.script.recording.exchanges[self.script.target]
+        return self.raced.race.callRequests.first { $0.stackPlace == usual.stackPlace } ?? usual
+    }
+
+    /// Whether the call has replaced what the rival wrote there.
+    private func undoesRival(_ difference: CallState.Difference) -> Bool {
+        guard let item = difference.actual,
+            let write = self.raced.race.rivalChanges.last(where: item.isOfSameItem)
+        else { return false }
+        guard case .value(let path) = difference.kind else { return write.after != item.after }
+        let name = String(path.prefix { $0 != "." })
+        let own = self.raced.race.callRequests.flatMap(\.changes).filter(item.isOfSameItem)
+        return write.before[name] != write.after[name] && write.after[name] != item.after[name]
+            && (self.script.injection.effect.isMultiRegion || !own.allSatisfy(\.part.isRelative))
+    }
+
+    /// Finds a check that admits one call and has admitted two, which wrote equal data.
+    private func passedCheck(unlike serial: Run) -> Anomaly? {
+        let serialWrites = serial.race.callRequests.filter { !$0.changes.isEmpty }.map(\.stackPlace)
+        guard self.script.rival.isSameCall,
+            let write = ([self.target] + self.raced.race.callRequests).first(where: {
+                !$0.changes.isEmpty && !serialWrites.contains($0.stackPlace)
+            })
+        else { return nil }
+        guard let usual = self.usualResult, let second = serial.raceResult, second.end != .unknown
+        else {
+            return self.replacedToken(by: write, returned: nil)
+        }
+        guard second.isRejection(unlike: usual),
+            self.raced.raceResult?.isRejection(unlike: usual) != true
+        else { return self.replacedToken(by: write, returned: usual.texts ?? []) }
+        let isRepeatedDelete =
+            write.changes.allSatisfy { $0.after == .null }
+            && write.site?.isNamed(Self.consumingWords) != true
+        return Anomaly(
+            kind: isRepeatedDelete ? .minorRace : .dataLoss,
+            evidence: .bothPassed(second),
+            culprit: write
+        )
+    }
+
+    /// `returned` has the texts in the rival's result; nil if those are unknown.
+    private func replacedToken(by write: Exchange, returned: [String]?) -> Anomaly? {
+        let (pieces, pairing) = (
+            returned.map { Set(JSONValue.array($0.map(JSONValue.string)).pieces) },
+            self.raced.race.pairing.inverse
+        )
+        for change in write.changes {
+            guard let rival = self.raced.race.rivalChanges.last(where: change.isOfSameItem) else {
+                continue
+            }
+            for path in rival.after.paths(differingFrom: change.after) {
+                guard let value = rival.after.leaves[path].map(pairing.translate),
+                    self.mask.isGenerated(value, at: path),
+                    pieces?.isDisjoint(with: value.pieces) != true
+                else { continue }
+                return Anomaly(
+                    kind: .dataLoss,
+                    evidence: .replacedToken(path: path),
+                    culprit: write
+                )
+            }
+        }
+        return nil
+    }
+
+    /// Whether the call only checks that a random key is free, which two callers never share.
+    private func sharesGeneratedKey(_ serial: Run) -> Bool {
+        let reads = serial.race.callRequests.prefix(2)
+        guard reads.count == 2, reads[0].stackPlace == reads[1].stackPlace,
+            !reads[0].request.isWrite,
+            let key = reads[1].items.first??.key, key != reads[0].items.first??.key
+        else { return false }
+        return self.mask.key(serial.race.pairing.inverse.translate(key)).contains(
+            ValueMask.wildcard
+        )
+            && self.script.usualRequests.count { $0.stackPlace == reads[0].stackPlace } == 1
+    }
+}
+
+extension Run {
+    /// How the call that met the rival has ended; nil without call sites.
+    var raceResult: ProgramCall? { self.race.callRequests.first.flatMap(self.call) }
+}
+
+extension ProgramCall {
+    private static let rejectionWords: Set = [
+        "false", "error", "already", "duplicate", "taken", "denied", "rejected", "declined",
+        "insufficient", "invalid", "conflict", "failed", "sold", "400", "402", "403", "404", "409",
+        "410", "422", "429",
+    ]
+
+    /// Whether this result tells the caller that the call did not do its work.
+    func isRejection(unlike usual: ProgramCall) -> Bool {
+        guard self.value != usual.value else { return false }
+        if self.end == .raised || ["None", "True", "False"].contains(self.value) { return true }
+        // A get-or-create function returns its item, and whether that is new.
+        let isExistingItem = self.value.hasPrefix("[") && self.value.hasSuffix(", False]")
+        return !isExistingItem
+            && !Self.rejectionWords.subtracting(usual.value.words).isDisjoint(
+                with: self.value.words
+            )
+    }
+}
+
+extension RequestSummary.Part {
+    /// Whether an update computes a value from the stored one.
+    fileprivate var isRelative: Bool {
+        guard let update = self.update else { return false }
+        return update.contains { "+-".contains($0) }
+            || update.words.contains(where: ["add", "append"].contains)
+    }
+}

@@ -1,0 +1,108 @@
+import JSON
+import RequestFaults
+
+/// A second caller, for which recorded writes stand in.
+struct Rival: Codable, Hashable, Sendable {
+    enum Order: String, JSONEnum {
+        /// The rival stops at the injection's target: it pauses in a race, and ends in a crash.
+        case interleaved
+        /// The serial orders, with which the result is compared.
+        case rivalFirst = "rival-first", rivalLast = "rival-last"
+    }
+
+    /// A write from another test, which is applied to the item of the injection's target.
+    struct Borrowed: Codable, Hashable, Sendable {
+        var test: String?
+        var operation: String
+        /// The request in JSON.
+        var body: String
+        var site: CallSite?
+    }
+
+    /// The first request of the call that really runs.
+    var call: RequestID
+    /// The first request of the rival, if that is another call of the same test.
+    var otherCall: RequestID?
+    var borrowed: Borrowed?
+    var order = Order.interleaved
+
+    var isSameCall: Bool { self.otherCall == nil && self.borrowed == nil }
+}
+
+/// A rival's requests as the baseline has recorded them, and the call that they compete with.
+struct RivalScript: Sendable {
+    let injection: Injection
+    let rival: Rival
+    let recording: Run
+    /// The positions of the call and of the target in the recording.
+    let call: Range<Int>
+    let target: Int
+    let requests: [Exchange]
+    /// The position of an earlier call that is undone, so that it can happen later instead.
+    let postponed: Range<Int>?
+
+    /// Returns nil if the injection has no rival, or if the recording lacks its requests.
+    init?(_ injection: Injection, in recording: Run) {
+        guard let rival = injection.rival, let start = recording.index(of: rival.call),
+            let target = recording.index(of: injection.target),
+            let source = recording.index(of: rival.otherCall ?? rival.call),
+            recording.span(from: start).contains(target),
+            let change = recording.exchanges[target].changes.first
+        else { return nil }
+        (self.injection, self.rival, self.recording) = (injection, rival, recording)
+        (self.call, self.target) = (recording.span(from: start), target)
+        let span = recording.span(from: source)
+        self.postponed = recording.canPostpone(span, to: start) ? span : nil
+        guard let borrowed = rival.borrowed else {
+            self.requests = Array(recording.exchanges[span])
+            return
+        }
+        guard let body = try? JSONValue(parsing: Array(borrowed.body.utf8)), body.members != nil
+        else { return nil }
+        var request = recording.exchanges[target]
+        request.body = body
+        request.body["TableName"] = .string(change.part.table)
+        request.body["Key"] = change.item.key
+        request.request = RequestSummary(operation: borrowed.operation, body: request.body)
+        guard let part = request.request.parts.first else { return nil }
+        (request.id.operation, request.site) = (borrowed.operation, borrowed.site)
+        request.changes = [.init(item: change.item, part: part, before: .null, after: .null)]
+        self.requests = [request]
+    }
+
+    var usualRequests: ArraySlice<Exchange> { self.recording.exchanges[self.call] }
+
+    /// The number of the rival's requests that precede the call.
+    var headStart: Int {
+        switch self.rival.order {
+        case .rivalFirst: self.requests.count
+        case .rivalLast: 0
+        case .interleaved where self.rival.isSameCall: self.target - self.call.lowerBound
+        case .interleaved: self.requests.prefix { $0.changes.isEmpty }.count
+        }
+    }
+}
+
+/// What a rival and a call did in one run.
+struct RaceRecord: Sendable {
+    struct Step: Sendable {
+        var isOfRival: Bool
+        var exchange: Exchange
+    }
+
+    var steps: [Step] = []
+    var pairing = ValuePairing()
+    /// Whether the call got to the target while the rival was paused.
+    var reachedTarget = false
+    /// Whether the call waited for the rival, which was therefore allowed to finish.
+    var wasBlocked = false
+    /// Why DynamoDB rejected a write of the rival, which makes that rival impossible.
+    var rivalError: String?
+    /// After a race across regions, the items on which the regions agree.
+    var converged: [Exchange.Change] = []
+
+    var callRequests: [Exchange] { self.steps.filter { !$0.isOfRival }.map(\.exchange) }
+    var rivalChanges: [Exchange.Change] {
+        self.steps.filter(\.isOfRival).flatMap(\.exchange.changes)
+    }
+}

@@ -1,0 +1,176 @@
+import CommandKit
+import EventLoop
+import JSON
+import RequestFaults
+
+/// Sends a rival's recorded writes between the requests of the call that really runs.
+@MainLoop final class RivalPlayer {
+    /// A call that repeats a request this much more often than usual is waiting for the rival.
+    private static let pollsMax = 2
+
+    private let script: RivalScript
+    private let tables: ClusterTables
+    private let split: RegionSplit
+    private let tokens: TransactionTokens
+    private let isStrong: Bool
+    private var remaining: ArraySlice<Exchange>
+    private var latest: Exchange?
+    private var roleCounts: [String: Int] = [:]
+    private var isInCall = false
+    private(set) var record = RaceRecord()
+    /// Why a table could not be made global.
+    private(set) var obstacle: String?
+
+    init(
+        _ script: RivalScript,
+        _ tables: ClusterTables,
+        _ split: RegionSplit,
+        tokens: TransactionTokens,
+        isStrong: Bool
+    ) {
+        (self.script, self.tables, self.split) = (script, tables, split)
+        (self.tokens, self.isStrong, self.remaining) = (tokens, isStrong, script.requests[...])
+    }
+
+    private var isAcrossRegions: Bool {
+        self.script.injection.effect.isMultiRegion && self.script.rival.order == .interleaved
+    }
+
+    /// Plays what precedes a request of the program; `run` has the earlier requests.
+    func willSend(_ exchange: Exchange, after run: Run) async throws(ClusterError) {
+        if let latest = self.latest {
+            if !exchange.continuesCall(of: latest) { try await self.endCall() }
+        } else if exchange.id == self.script.rival.call {
+            try await self.beginCall(with: exchange, after: run)
+        }
+        guard self.isInCall, !self.remaining.isEmpty, self.script.rival.order == .interleaved
+        else { return }
+        // The rival can change the call's path, and with it the IDs of its requests.
+        let (usual, place) = (self.script.usualRequests, exchange.stackPlace)
+        let count = self.roleCounts[place, default: 0]
+        self.roleCounts[place] = count + 1
+        if self.script.injection.effect != .crash, usual[self.script.target].stackPlace == place,
+            count == usual[..<self.script.target].count(where: { $0.stackPlace == place })
+        {
+            self.record.reachedTarget = true
+        } else if self.latest?.changes.isEmpty == true,
+            count >= usual.count(where: { $0.stackPlace == place }) + Self.pollsMax
+        {
+            self.record.wasBlocked = true
+        } else {
+            return
+        }
+        await self.play(self.remaining.count)
+    }
+
+    func didSend(_ exchange: Exchange) {
+        guard self.isInCall else { return }
+        self.latest = exchange
+        self.record.steps.append(.init(isOfRival: false, exchange: exchange))
+    }
+
+    func endCall() async throws(ClusterError) {
+        guard self.isInCall else { return }
+        self.isInCall = false
+        if self.script.rival.order == .rivalLast { await self.play(self.remaining.count) }
+        guard self.isAcrossRegions else { return }
+        try await self.split.release()
+        for exchange in self.record.steps.map(\.exchange) {
+            for var change in exchange.changes {
+                let name = ClusterTables.Name(region: exchange.region, table: change.part.table)
+                change.after = await self.tables.item(change.item.key, name)
+                self.record.converged.append(change)
+            }
+        }
+    }
+
+    private func beginCall(with first: Exchange, after run: Run) async throws(ClusterError) {
+        self.isInCall = true
+        self.record.pairing = ValuePairing(self.script, with: run, first: first)
+        if self.script.postponed != nil { try await self.undoRival(in: run) }
+        if self.isAcrossRegions || self.isStrong {
+            let names = self.script.requests.flatMap { request in
+                request.changes.map { self.name(of: $0, in: request.region) }
+            }
+            do throws(ClusterError) {
+                for name in Set(names) {
+                    try await self.split.add(
+                        name,
+                        isStrong: self.isStrong,
+                        holds: self.isAcrossRegions
+                    )
+                }
+            } catch {
+                self.obstacle = error.message
+            }
+        }
+        await self.play(self.script.headStart)
+    }
+
+    private func undoRival(in run: Run) async throws(ClusterError) {
+        for index in self.script.requests.reversed().compactMap({ run.index(of: $0.id) }) {
+            for change in run.exchanges[index].changes {
+                let name = ClusterTables.Name(
+                    region: run.exchanges[index].region,
+                    table: change.part.table
+                )
+                if change.before == .null {
+                    try await self.tables.call("DeleteItem", name, ["Key": change.item.key])
+                } else {
+                    try await self.tables.call("PutItem", name, ["Item": change.before])
+                }
+            }
+        }
+    }
+
+    private func name(of change: Exchange.Change, in region: String) -> ClusterTables.Name {
+        .init(region: region, table: self.record.pairing.translate(change.part.table))
+    }
+
+    /// Sends the rival's next requests; its reads only enter the record.
+    private func play(_ count: Int) async {
+        for var request in self.remaining.prefix(count) where self.record.rivalError == nil {
+            do throws(ClusterError) {
+                if !request.changes.isEmpty { try await self.send(&request) }
+                self.record.steps.append(.init(isOfRival: true, exchange: request))
+            } catch {
+                self.record.rivalError = error.message
+            }
+        }
+        self.remaining = self.remaining.dropFirst(count)
+    }
+
+    private func send(_ request: inout Exchange) async throws(ClusterError) {
+        let home = self.name(of: request.changes[0], in: request.region)
+        if self.isAcrossRegions { request.region = self.split.standbys[home] ?? home.region }
+        let names = request.changes.map { self.name(of: $0, in: request.region) }
+        for (index, name) in names.enumerated() {
+            let key = self.record.pairing.translate(request.changes[index].item.key)
+            request.changes[index].part.table = name.table
+            request.changes[index].item.key = key
+            request.changes[index].before = await self.tables.item(key, name)
+        }
+        var body = self.record.pairing.translate(request.body)
+        // The test itself sends another call's token too.
+        if !self.script.rival.isSameCall { body["ClientRequestToken"] = nil }
+        try await self.tables.call(
+            request.id.operation,
+            .init(region: request.region, table: ""),
+            self.tokens.replaced(in: body) ?? body
+        )
+        for (index, name) in names.enumerated() {
+            request.changes[index].after = await self.tables.item(
+                request.changes[index].item.key,
+                name
+            )
+        }
+    }
+}
+
+extension Exchange {
+    /// The operation and the code that sends it; unlike ``role``, it ignores the expressions.
+    var stackPlace: String {
+        self.site.map { self.id.operation + $0.frames.map(\.text).joined(separator: " ") }
+            ?? self.kind
+    }
+}

@@ -1,0 +1,120 @@
+import JSON
+import RequestFaults
+
+/// Translates the values that a test generates, such as keys and table names, between two runs.
+struct ValuePairing: Sendable {
+    /// Shorter words and numbers are too likely to occur elsewhere with another meaning.
+    private static let lengthMin = 4
+
+    private var texts: [String: String] = [:]
+    /// The parts of texts, because a program builds several keys from one ID.
+    private var words: [String: String] = [:]
+
+    init() {}
+
+    /// Pairs all that precedes a call, of which `run` is about to send the request `first`.
+    ///
+    /// Values that the call generates stay unpaired, so that the rival has its own.
+    init(_ script: RivalScript, with run: Run, first: Exchange) {
+        let recording = script.recording
+        for (old, new) in zip(
+            recording.createdTables.reversed().drop { $0.position > script.call.lowerBound },
+            run.createdTables.reversed()
+        )
+        where !recording.createdTables.contains(where: { $0.name == new.name }) {
+            self.pair(.string(old.name), .string(new.name))
+        }
+        let current = Dictionary(run.exchanges.map { ($0.id, $0) }) { first, _ in first }
+        for old in recording.exchanges[..<script.call.lowerBound] {
+            if let new = current[old.id] { self.pair(old.sentValues, new.sentValues) }
+        }
+        self.pair(recording.exchanges[script.call.lowerBound].givenValues, first.givenValues)
+    }
+
+    var inverse: ValuePairing {
+        var result = ValuePairing()
+        result.texts = Dictionary(self.texts.map { ($1, $0) }, uniquingKeysWith: min)
+        result.words = Dictionary(self.words.map { ($1, $0) }, uniquingKeysWith: min)
+        return result
+    }
+
+    func translate(_ text: String) -> String {
+        guard !self.texts.isEmpty else { return text }
+        return self.texts[text] ?? Self.split(text).map { self.words[$0] ?? $0 }.joined()
+    }
+
+    func translate(_ value: JSONValue) -> JSONValue {
+        switch value {
+        case .string(let text): .string(self.translate(text))
+        case .array(let elements): .array(elements.map(self.translate))
+        case .object(let members):
+            .object(members.map { .init(self.translate($0.name), self.translate($0.value)) })
+        case .null, .bool, .number: value
+        }
+    }
+
+    private mutating func pair(_ old: JSONValue, _ new: JSONValue) {
+        guard old != new else { return }
+        if let old = old.string, let new = new.string {
+            guard old.utf8.count >= Self.lengthMin else { return }
+            self.texts[old] = new
+            let (olds, news) = (Self.split(old), Self.split(new))
+            guard olds.count == news.count else { return }
+            for (old, new) in zip(olds, news) where old != new && old.utf8.count >= Self.lengthMin {
+                self.words[old] = new
+            }
+        } else if let olds = old.array, let news = new.array {
+            // Sets and batches can have the same elements in another order.
+            let (known, kept) = (
+                Set(olds.map { $0.serialized() }), Set(news.map { $0.serialized() })
+            )
+            let added = news.filter { !known.contains($0.serialized()) }
+            for (old, new) in zip(olds.filter { !kept.contains($0.serialized()) }, added) {
+                self.pair(old, new)
+            }
+        } else {
+            for member in old.members ?? [] {
+                if let other = new[member.name] { self.pair(member.value, other) }
+            }
+        }
+    }
+
+    /// Splits a text into runs of letters and digits, and the runs between them.
+    private static func split(_ text: String) -> [String] {
+        func isWord(_ byte: UInt8) -> Bool {
+            (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20) || byte >= 0x80
+        }
+        var (runs, rest) = ([String](), Array(text.utf8)[...])
+        while let first = rest.first {
+            let run = rest.prefix { isWord($0) == isWord(first) }
+            runs.append(String(decoding: run, as: UTF8.self))
+            rest = rest[run.endIndex...]
+        }
+        return runs
+    }
+}
+
+extension Exchange {
+    /// The tables, keys and values of the request, and the items that it has left.
+    var sentValues: JSONValue {
+        [
+            "tables": .array(self.request.parts.map { .string($0.table) }),
+            "attributes": .array(self.request.parts.map(\.attributes)),
+            "items": .array(self.changes.map(\.after)),
+        ]
+    }
+
+    /// For the first request of a call: the values that the call has not generated itself.
+    var givenValues: JSONValue {
+        let keys = zip(self.request.parts, self.items).map { part, item in
+            part.kind != .put
+                ? part.attributes
+                : self.site?.arguments == nil && part.condition != nil ? item?.key ?? .null : .null
+        }
+        return [
+            "tables": .array(self.request.parts.map { .string($0.table) }),
+            "keys": .array(keys),
+            "arguments": .array((self.site?.arguments ?? []).map(JSONValue.string)),
+        ]
+    }
+}

@@ -1,0 +1,89 @@
+import JSON
+import RequestFaults
+import UserText
+
+/// The requests of several callers in the order of their execution, to be shown side by side.
+struct Interleaving: Codable, Sendable {
+    struct Step: Codable, Sendable {
+        /// The position in ``Interleaving/callers``.
+        var caller: Int
+        var text: String
+    }
+
+    /// A longer turn of one caller is shown by its start and its end.
+    private static let turnLengthMax = 6
+    private static let stepsMax = 40
+
+    var callers: [String]
+    var steps: [Step] = []
+
+    init(_ record: RaceRecord, _ script: RivalScript, culprit: Exchange) {
+        let isCrash = script.injection.effect == .crash
+        let writes = [true, false].map { isOfRival in
+            record.steps.last { $0.isOfRival == isOfRival && $0.exchange.request.isWrite }?.exchange
+        }
+        self.callers =
+            isCrash
+            ? ["first attempt", "second attempt"]
+            : writes.enumerated().map { number, write in
+                let name = script.rival.isSameCall ? nil : write.flatMap(Anomaly.name)
+                let region =
+                    script.injection.effect.isMultiRegion ? write.map { " in " + $0.region } : nil
+                return (name ?? "call \(number + 1)") + (region ?? "")
+            }
+        var steps = record.steps.map { step in
+            let isCulprit = !isCrash && !step.isOfRival && step.exchange.id == culprit.id
+            return Step(
+                caller: step.isOfRival ? 0 : 1,
+                text: Self.text(step.exchange) + (isCulprit ? "  <- this write" : "")
+            )
+        }
+        if isCrash {
+            steps =
+                steps.prefix(script.headStart) + [Step(caller: 0, text: "(stops)")]
+                + steps.dropFirst(script.headStart).prefix { $0.caller == 1 }
+        }
+        self.append(steps)
+    }
+
+    /// The requests of the threads or tasks that took part in preemptions.
+    init(_ run: Run, _ preemptions: [Preemption]) {
+        let first = run.exchanges.first { $0.turn?.step == preemptions.first?.step }?.turn
+        let clients = Set(preemptions.map(\.client) + [first?.preempted].compactMap { $0 }).sorted()
+        self.callers = clients.indices.map { "caller \($0 + 1)" }
+        self.append(
+            run.exchanges.compactMap { exchange in
+                clients.firstIndex { $0 == exchange.turn?.client }.map {
+                    Step(caller: $0, text: Self.text(exchange))
+                }
+            }
+        )
+    }
+
+    /// The heading and the steps, with one cell for each caller.
+    var rows: [[String]] {
+        [self.callers]
+            + self.steps.map { step in
+                self.callers.indices.map { $0 == step.caller ? step.text : "" }
+            }
+    }
+
+    private mutating func append(_ steps: [Step]) {
+        var rest = steps[...]
+        while let caller = rest.first?.caller, self.steps.count < Self.stepsMax {
+            let turn = rest.prefix { $0.caller == caller }
+            rest = rest[turn.endIndex...]
+            let gap = Step(caller: caller, text: "(\(turn.count - 4) more)")
+            self.steps +=
+                turn.count > Self.turnLengthMax ? turn.prefix(2) + [gap] + turn.suffix(2) : turn
+        }
+    }
+
+    private static func text(_ request: Exchange) -> String {
+        let place = request.site?.origin.text.split(separator: "/").last.map {
+            request.id.operation + "  " + $0
+        }
+        return Escape.terminal(place ?? request.place, max: 60)
+            + (request.error == nil ? "" : "  fails")
+    }
+}
