@@ -144,6 +144,9 @@ def test_a_sample(explore):
 
 def test_every_case_is_listed():
     folders = {path.parent.name for path in CORPUS.glob("*/*") if path.stem in ("bug", "harmless")}
+    # test_explore_races.py takes every folder with one of these prefixes.
+    prefixes = ("race_", "crash_", "threads_", "regions_", "calm_", "plain_")
+    folders = {folder for folder in folders if not folder.startswith(prefixes)}
     assert folders == {*ALL_SINGLE_REGION, *MULTI_REGION, *COMMANDS, *HARMLESS, "shop"}
 
 

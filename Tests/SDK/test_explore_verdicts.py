@@ -50,7 +50,7 @@ def kinds(findings):
 
 
 def test_only_damage_fails_the_run(report):
-    assert kinds(report["findings"]) == set(FINDINGS.items())
+    assert kinds(report["findings"]) == {*FINDINGS.items(), ("award", ("data-loss", "race"))}
 
 
 @pytest.mark.parametrize("function", NOTES)
@@ -65,7 +65,8 @@ def test_a_failing_test_is_skipped_and_the_rest_is_covered(report):
 
 
 def test_transactions_get_no_advice_to_use_mrsc(report):
-    [note] = [note for note in report["notes"] if note["class"] == "loss-if-global"]
+    losses = [note for note in report["notes"] if note["class"] == "loss-if-global"]
+    [note] = [note for note in losses if note["function"] == "transfer"]
     assert "MRSC" not in note["fix"]
 
 

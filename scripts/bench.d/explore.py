@@ -23,11 +23,12 @@ OPTIONS = ["--scope", "all", "--fail-on", "read-back"]
 TEST_COUNT = 6
 
 
-def explore(binary: pathlib.Path) -> dict[str, float]:
+def explore(binary: pathlib.Path, *options: str) -> dict[str, float]:
     with tempfile.TemporaryDirectory(prefix="atoll-bench-") as folder:
         start = time.monotonic()
         done = subprocess.run(
-            [str(binary), "explore", "--json", *OPTIONS, "--output", folder, "--", *PYTEST],
+            [str(binary), "explore", "--json", *OPTIONS, *options, "--output", folder]
+            + ["--", *PYTEST],
             cwd=HOME / "Tests" / "SDK" / "corpus",
             env={**os.environ, "ATOLL_DIR": folder},
             capture_output=True,
@@ -56,7 +57,9 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
     rounds = []
     for number in range(settings.repetitions):
         settings.progress(f"explore: round {number + 1} of {settings.repetitions}")
-        rounds.append(explore(settings.binary))
+        complete = explore(settings.binary)
+        without = explore(settings.binary, "--skip-effect", "race,crash")
+        rounds.append({**complete, "racesRatio": complete["seconds"] / without["seconds"]})
     result = {name: median([one[name] for one in rounds]) for name in rounds[0]}
     print(
         table(
@@ -73,4 +76,7 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
     targets = Targets()
     targets.at_most("explore: six pytest tests, completely", result["seconds"], 60, "s")
     targets.at_least("explore: trials a second", result["trialsPerSecond"], 10, digits=1)
+    targets.at_most(
+        "explore: time with race and crash, × without", result["racesRatio"], 1.5, digits=2
+    )
     return {**result, "rounds": rounds}, targets, time.monotonic() - started

@@ -14,6 +14,7 @@ public enum ExploreCommand {
             -- COMMAND …: the tests, in any language; pytest reruns single tests
             --scope SCOPE: single-region, multi-region or all (default)
             --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
+            --skip-effect EFFECT: leave this effect out; may be repeated
             --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
             --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
             --include-test-code: also aim at the requests of fixtures and test functions

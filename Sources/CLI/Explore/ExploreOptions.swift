@@ -99,7 +99,28 @@ struct ExploreOptions: Sendable {
     private mutating func chooseEffects(_ parsed: ParsedCommand) throws(UsageError) {
         let scope =
             try parsed.choice("--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
-        var names = parsed.values("--effect").flatMap { $0.split(separator: ",").map(String.init) }
+        let named = try parsed.effects("--effect")
+        let (wanted, skipped) = (
+            named.flatMap(\.selection), try parsed.effects("--skip-effect").flatMap(\.selection)
+        )
+        self.isExplicit = !named.isEmpty
+        self.assumesGlobalTables =
+            named.contains(where: \.isMultiRegion) || parsed.has("--scope")
+            || parsed.has("--consistency")
+        self.effects = Effect.allCases.filter {
+            (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
+                && (named.isEmpty || wanted.contains($0)) && !skipped.contains($0)
+        }
+        guard !self.effects.isEmpty else {
+            let option = skipped.isEmpty ? "--scope \(scope)" : "--skip-effect"
+            throw UsageError("\(option) excludes every --effect", hint: "Omit one of them.")
+        }
+    }
+}
+
+extension ParsedCommand {
+    fileprivate func effects(_ option: String) throws(UsageError) -> [Effect] {
+        let names = self.values(option).flatMap { $0.split(separator: ",").map(String.init) }
         let known = Effect.allCases.map(\.name)
         if let unknown = names.first(where: { !known.contains($0) }) {
             throw UsageError(
@@ -108,24 +129,9 @@ struct ExploreOptions: Sendable {
                     ?? "The effects are \(known.joined(separator: ", "))."
             )
         }
-        self.isExplicit = !names.isEmpty
-        self.assumesGlobalTables =
-            names.contains { Effect(rawValue: $0)?.isMultiRegion == true } || parsed.has("--scope")
-            || parsed.has("--consistency")
-        if names.contains(Effect.race.name) {
-            names += [Effect.interleaving.name, Effect.crossRegionRace.name]
-        }
-        self.effects = Effect.allCases.filter {
-            (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
-                && (names.isEmpty || names.contains($0.name))
-        }
-        guard !self.effects.isEmpty else {
-            throw UsageError("--scope \(scope) excludes every --effect", hint: "Omit one of them.")
-        }
+        return names.compactMap(Effect.init(rawValue:))
     }
-}
 
-extension ParsedCommand {
     fileprivate func choice(_ option: String, among words: [String]) throws(UsageError) -> String? {
         guard let word = self.value(option), !words.contains(word) else {
             return self.value(option)

@@ -36,7 +36,7 @@ def possible_ids(value: Any) -> list[str]:
         if not queue:
             break
         value = queue.popleft()
-        if type(value) in (str, uuid.UUID):
+        if type(value) in (str, uuid.UUID) or (type(value) is int and value.bit_length() < 200):
             words = POSSIBLE_ID.findall(str(value)[:TEXT_LENGTH_MAX])
             found.update((word, None) for word in words if any(map(str.isdigit, word)))
         elif type(value) in (list, tuple):

@@ -69,6 +69,9 @@ enum Effect: String, JSONEnum {
     var name: String { self.rawValue }
     var isMultiRegion: Bool { self.kind == .otherRegion }
 
+    /// The effects that this one's name selects on the command line.
+    var selection: [Effect] { self == .race ? [.race, .interleaving, .crossRegionRace] : [self] }
+
     /// The name under which findings are grouped: effects with the same fix share it.
     var family: String {
         if self.isMultiRegion { return "multi-region" }

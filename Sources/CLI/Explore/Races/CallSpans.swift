@@ -42,12 +42,13 @@ extension Run {
 
     /// Whether an earlier call could as well have happened at this position.
     ///
-    /// A call that creates an item cannot, because later calls depend on it.
+    /// A call that only creates items cannot, because other functions depend on them.
     func canPostpone(_ span: Range<Int>, to position: Int) -> Bool {
         guard span.upperBound <= position, !self.hasTriggers else { return false }
         let between = self.exchanges[span.upperBound..<position].flatMap(\.changes)
         let requests = self.exchanges[span]
-        return requests.flatMap(\.changes).contains { $0.before != .null }
+        let isAlike = requests.first?.stackPlace == self.exchanges[position].stackPlace
+        return (isAlike || requests.flatMap(\.changes).contains { $0.before != .null })
             && requests.allSatisfy { !between.contains(where: $0.concerns) }
     }
 }
@@ -77,6 +78,8 @@ extension Collection<Exchange> {
 }
 
 extension Exchange.Change {
+    var identity: [UInt8] { self.part.table.utf8 + self.item.key.serialized() }
+
     /// Unlike the IDs of items, this also compares a rival's items with a call's.
     func isOfSameItem(as other: Self) -> Bool {
         self.part.table == other.part.table && self.item.key == other.item.key

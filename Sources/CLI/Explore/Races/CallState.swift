@@ -11,6 +11,8 @@ struct CallState {
         }
 
         var kind: Kind
+        /// The table and the masked key.
+        var key: String
         /// The item in both states, from its first to its last write; nil if it was not written.
         var actual: Exchange.Change?
         var expected: Exchange.Change?
@@ -42,7 +44,8 @@ struct CallState {
                 !$0.value[0].hasPrefix("{N:") || ignored.isDisjoint(with: $0.key.words)
             }
         }
-        var changes: [String: [(change: Exchange.Change, isOfRival: Bool)]] = [:]
+        var changes: [String: [Exchange.Change]] = [:]
+        var positions: [[UInt8]: Int] = [:]
         for step in record.steps {
             for change in step.exchange.changes {
                 let key =
@@ -51,24 +54,21 @@ struct CallState {
                 // Two callers' keys from a coarse clock collide in some runs only.
                 let isOwn =
                     key.contains(ValueMask.wildcard) && change.part.kind == .put
-                    && change.item.key.pieces.contains {
-                        $0.isTime && $0.utf8.count > 10 || $0.allSatisfy(\.isNumber)
-                    }
-                let position = changes[key]?.lastIndex {
-                    $0.change.isOfSameItem(as: change) && (!isOwn || $0.isOfRival == step.isOfRival)
-                }
-                if let position {
-                    changes[key]?[position].change.after = change.after
+                    && change.item.key.pieces.contains(where: \.hasTime)
+                let identity = change.identity + (isOwn && step.isOfRival ? [0] : [])
+                if let position = positions[identity] {
+                    changes[key]?[position].after = change.after
                 } else {
-                    changes[key, default: []].append((change, step.isOfRival))
+                    positions[identity] = changes[key]?.count ?? 0
+                    changes[key, default: []].append(change)
                 }
             }
         }
         self.items = changes.mapValues { list in
-            list.map { entry in
-                var change = entry.change
+            list.map { written in
+                var change = written
                 change.after =
-                    record.converged.first(where: change.isOfSameItem)?.after ?? change.after
+                    record.converged[change.identity] ?? change.after
                 return Item(
                     change: change,
                     before: fields(change.before),
@@ -97,6 +97,7 @@ struct CallState {
             return kinds.map {
                 Difference(
                     kind: $0,
+                    key: key,
                     actual: own.isEmpty ? nil : (left.last ?? own[0]).change,
                     expected: other.isEmpty ? nil : (right.last ?? other[0]).change,
                     isGenerated: key.contains(ValueMask.wildcard)

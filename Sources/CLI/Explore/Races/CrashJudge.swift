@@ -86,7 +86,9 @@ struct CrashJudge {
         let keys = self.omitted.filter { $0.before == .null }.flatMap { change in
             change.after.leaves.filter {
                 change.item.key[$0.key] != nil
-                    || $0.key.words.contains(where: ["number", "seq", "sequence"].contains)
+                    || $0.key.words.contains(
+                        where: ["id", "no", "number", "seq", "sequence"].contains
+                    )
             }.flatMap(\.value.pieces)
         }
         let numbers = Set(
@@ -119,7 +121,8 @@ struct CrashJudge {
                     && (!Self.expiryWords.isDisjoint(with: path.words)
                         || lock.part.condition?.firstRange(of: path) != nil)
             }
-            return isReleased && (expires || self.crashed.raceResult?.end == .raised)
+            return isReleased
+                && (expires || self.applied.count == 1 && self.crashed.raceResult?.end == .raised)
         }
     }
 }

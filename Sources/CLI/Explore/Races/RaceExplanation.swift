@@ -50,7 +50,7 @@ extension Anomaly {
                 "\(difference.actualText); "
                 + "one after the other they leave \(difference.expectedText)."
         case .halfFinished(let once, let twice):
-            guard once.actualText != twice.actualText else {
+            guard once.key != twice.key || once.kind != twice.kind else {
                 let second =
                     once.expectedText == twice.expectedText
                     ? "" : ", and two leave \(twice.expectedText)"
@@ -58,7 +58,9 @@ extension Anomaly {
             }
             return "\(once.actualText), but one call leaves \(once.expectedText). "
                 + "\(twice.actualText), but two calls leave \(twice.expectedText)."
-        case .bothPassed(let second):
+        case .bothPassed(nil):
+            return "Both passed the check and wrote; one after the other, the second does not."
+        case .bothPassed(let second?):
             let result =
                 (second.end == .raised ? "raises " : "returns ")
                 + Escape.terminal(second.value, max: 60)

@@ -8,8 +8,8 @@ struct Anomaly: Sendable {
         case state(CallState.Difference)
         /// After a crash, the data differ from those of one call and from those of two.
         case halfFinished(once: CallState.Difference, twice: CallState.Difference)
-        /// Both calls succeeded, although the second ends like this after the first.
-        case bothPassed(ProgramCall)
+        /// Both calls succeeded, although the second is rejected after the first, with this result.
+        case bothPassed(ProgramCall?)
         /// The call replaced a value that the rival had generated and returned.
         case replacedToken(path: String)
         /// The call waits for a lock that the crashed call holds.
@@ -38,13 +38,27 @@ struct RaceJudge {
         self.script.usualRequests.first.flatMap(self.script.recording.call)
     }
 
-    /// Whether the call waited for the rival, or told its caller of the conflict.
+    /// Whether the call waited for the rival, or told its caller of the conflict and left no trace.
     var hasCoped: Bool {
-        guard self.raced.race.reachedTarget else { return true }
+        !self.raced.race.reachedTarget
+            || self.reportsConflict
+                && !self.raced.race.callRequests.contains { $0.altersData && $0.hasKnownCall }
+    }
+
+    private var reportsConflict: Bool {
         let (result, usual) = (self.raced.raceResult, self.usualResult)
         if result?.end == .raised, result?.value != usual?.value { return true }
         guard self.abandonedWrite != nil else { return false }
         return result == nil || result?.value != usual?.value
+            || result?.end == .unknown && self.raced.hasFailed
+    }
+
+    /// A version number is data only if the call changes nothing else.
+    private var ignoredWords: Set<String> {
+        let changesMore = self.script.usualRequests.flatMap(\.changes).contains { change in
+            change.before.paths(differingFrom: change.after).contains { change.item.key[$0] == nil }
+        }
+        return changesMore ? Self.versionWords : []
     }
 
     /// A write that the rival made fail, and that the call did not make up for.
@@ -64,7 +78,7 @@ struct RaceJudge {
 
     func differences(from serial: Run) -> [CallState.Difference] {
         let states = [self.raced, serial].map {
-            CallState($0.race, self.mask, ignoring: Self.versionWords)
+            CallState($0.race, self.mask, ignoring: self.ignoredWords)
         }
         return states[0].differences(from: states[1])
     }
@@ -76,7 +90,7 @@ struct RaceJudge {
         else { return nil }
         let isGuess =
             anomaly.culprit.hasKnownCall
-            ? self.abandonedWrite != nil
+            ? self.abandonedWrite != nil && !self.reportsConflict
                 && (self.usualResult?.isOpaque == true || self.raced.raceResult?.end != .returned)
             : serial.race.callRequests.map(\.kind) != self.raced.race.callRequests.map(\.kind)
         if anomaly.culprit.site?.isOfCache == true {
@@ -89,12 +103,21 @@ struct RaceJudge {
 
     private func otherState(than serial: Run) -> Anomaly? {
         var differences = self.differences(from: serial)
-        if !self.script.rival.isSameCall, !self.script.requests.isBlind {
+        if self.reportsConflict {
+            // The caller knows that the call has failed, but not that it has changed an item.
+            let writes = [self.raced, serial].map { $0.race.callRequests.flatMap(\.changes) }
+            differences = differences.filter { difference in
+                guard let item = difference.actual, !difference.isGenerated else { return false }
+                return writes.map { $0.contains(where: item.isOfSameItem) } == [true, false]
+            }
+        }
+        if !self.script.rival.isSameCall, !self.script.canGoLast {
             // Such a rival cannot be replayed after the call, so the other order is unknown.
             differences = differences.filter(self.undoesRival)
         }
         guard
-            let difference = differences.first(where: { !$0.isGenerated })
+            let difference = differences.first(where: self.undoesRival) ?? differences.first(
+                where: { !$0.isGenerated })
                 ?? differences.first(where: { $0.counts.actual != $0.counts.expected })
                 ?? differences.first
         else { return nil }
@@ -102,10 +125,10 @@ struct RaceJudge {
         let writer = requests.last { request in
             request.changes.contains { difference.actual?.isOfSameItem(as: $0) == true }
         }
-        // A call that guards what matters may still copy an outdated value into its own new item.
+        // The shared item is right, and only a record of the call has an outdated copy of it.
         let isCopy =
             difference.isGenerated && difference.counts.actual == difference.counts.expected
-            && requests.flatMap(\.changes).contains { $0.before != .null && $0.part.isRelative }
+            && requests.flatMap(\.changes).contains { $0.before != .null }
         let isWriterRacing = writer.map { write in
             self.script.injection.effect.isMultiRegion
                 || requests.contains {
@@ -139,26 +162,31 @@ struct RaceJudge {
     /// Finds a check that admits one call and has admitted two, which wrote equal data.
     private func passedCheck(unlike serial: Run) -> Anomaly? {
         let serialWrites = serial.race.callRequests.filter { !$0.changes.isEmpty }.map(\.stackPlace)
-        guard self.script.rival.isSameCall,
+        guard self.script.rival.isSameCall, !self.reportsConflict,
             let write = ([self.target] + self.raced.race.callRequests).first(where: {
                 !$0.changes.isEmpty && !serialWrites.contains($0.stackPlace)
             })
         else { return nil }
+        func bothPassed(_ second: ProgramCall?) -> Anomaly {
+            let isRepeatedDelete =
+                write.changes.allSatisfy { $0.after == .null }
+                && write.site?.isNamed(Self.consumingWords) != true
+            return Anomaly(
+                kind: isRepeatedDelete ? .minorRace : .dataLoss,
+                evidence: .bothPassed(second),
+                culprit: write
+            )
+        }
         guard let usual = self.usualResult, let second = serial.raceResult, second.end != .unknown
         else {
-            return self.replacedToken(by: write, returned: nil)
+            // Only the test shows whether the second call was rejected.
+            let isRejected = serial.hasFailed && !self.raced.hasFailed
+            return isRejected ? bothPassed(nil) : self.replacedToken(by: write, returned: nil)
         }
         guard second.isRejection(unlike: usual),
             self.raced.raceResult?.isRejection(unlike: usual) != true
         else { return self.replacedToken(by: write, returned: usual.texts ?? []) }
-        let isRepeatedDelete =
-            write.changes.allSatisfy { $0.after == .null }
-            && write.site?.isNamed(Self.consumingWords) != true
-        return Anomaly(
-            kind: isRepeatedDelete ? .minorRace : .dataLoss,
-            evidence: .bothPassed(second),
-            culprit: write
-        )
+        return bothPassed(second)
     }
 
     /// `returned` has the texts in the rival's result; nil if those are unknown.
@@ -208,7 +236,8 @@ extension Run {
 extension ProgramCall {
     private static let rejectionWords: Set = [
         "false", "error", "already", "duplicate", "taken", "denied", "rejected", "declined",
-        "insufficient", "invalid", "conflict", "failed", "sold", "400", "402", "403", "404", "409",
+        "insufficient", "invalid", "conflict", "failed", "sold", "busy", "locked", "full", "400",
+        "401", "402", "403", "404", "409",
         "410", "422", "429",
     ]
 

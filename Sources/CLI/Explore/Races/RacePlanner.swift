@@ -24,9 +24,10 @@ struct RacePlanner {
             let neighbors =
                 self.spans[..<position].suffix(Self.neighborsMax).reversed()
                 + self.spans[(position + 1)...].prefix(Self.neighborsMax)
+            let targets = self.writesAfterReads(in: span)
             let all =
-                self.racesWithItself(span) + self.crashes(span)
-                + neighbors.flatMap { self.races(of: span, with: $0) }
+                self.racesWithItself(span, at: targets) + self.crashes(span)
+                + neighbors.flatMap { self.races(of: span, at: targets, with: $0) }
             return all.filter { seen.insert($0.goal).inserted }
         }
     }
@@ -63,11 +64,9 @@ struct RacePlanner {
         )
     }
 
-    private func racesWithItself(_ span: Range<Int>) -> [Candidate] {
+    private func racesWithItself(_ span: Range<Int>, at targets: [Int]) -> [Candidate] {
         let exchanges = self.run.exchanges
-        let (rival, targets) = (
-            Rival(call: exchanges[span.lowerBound].id), self.writesAfterReads(in: span)
-        )
+        let rival = Rival(call: exchanges[span.lowerBound].id)
         var result = targets.filter { exchanges[$0].altersData && self.canPause(span, at: $0) }.map
         {
             self.candidate(.race, at: $0, rival, detail: self.situation(of: $0, in: span))
@@ -102,7 +101,9 @@ struct RacePlanner {
         return !rest.dropFirst().contains { $0.observesData && start.contains(where: $0.concerns) }
     }
 
-    private func races(of span: Range<Int>, with other: Range<Int>) -> [Candidate] {
+    private func races(of span: Range<Int>, at targets: [Int], with other: Range<Int>)
+        -> [Candidate]
+    {
         let exchanges = self.run.exchanges
         let isPostponed = self.run.canPostpone(other, to: span.lowerBound)
         guard exchanges[span.lowerBound].hasKnownCall, isPostponed || exchanges[other].isBlind,
@@ -115,11 +116,12 @@ struct RacePlanner {
         func conflictingWrite(_ index: Int) -> Exchange? {
             exchanges[other].first { write in
                 write.changes.contains {
-                    $0.before != .null && $0.before != $0.after && exchanges[index].concerns($0)
+                    ($0.before != .null || isPostponed) && $0.before != $0.after
+                        && exchanges[index].concerns($0)
                 }
             }
         }
-        var result = self.writesAfterReads(in: span).compactMap { index -> Candidate? in
+        var result = targets.compactMap { index -> Candidate? in
             let written = exchanges[first..<index].flatMap(\.changes)
             guard let write = conflictingWrite(index),
                 !exchanges[other].contains(where: { written.contains(where: $0.concerns) })

@@ -17,6 +17,7 @@ struct Rival: Codable, Hashable, Sendable {
         /// The request in JSON.
         var body: String
         var site: CallSite?
+        var followsRead: Bool
     }
 
     /// The first request of the call that really runs.
@@ -62,13 +63,16 @@ struct RivalScript: Sendable {
         var request = recording.exchanges[target]
         request.body = body
         request.body["TableName"] = .string(change.part.table)
-        request.body["Key"] = change.item.key
+        if body["Key"] != nil { request.body["Key"] = change.item.key }
         request.request = RequestSummary(operation: borrowed.operation, body: request.body)
         guard let part = request.request.parts.first else { return nil }
         (request.id.operation, request.site) = (borrowed.operation, borrowed.site)
         request.changes = [.init(item: change.item, part: part, before: .null, after: .null)]
         self.requests = [request]
     }
+
+    /// Whether the rival would send the same writes after the call.
+    var canGoLast: Bool { self.requests.isBlind && self.rival.borrowed?.followsRead != true }
 
     var usualRequests: ArraySlice<Exchange> { self.recording.exchanges[self.call] }
 
@@ -98,8 +102,8 @@ struct RaceRecord: Sendable {
     var wasBlocked = false
     /// Why DynamoDB rejected a write of the rival, which makes that rival impossible.
     var rivalError: String?
-    /// After a race across regions, the items on which the regions agree.
-    var converged: [Exchange.Change] = []
+    /// After a race across regions, the items on which the regions agree, by their identity.
+    var converged: [[UInt8]: JSONValue] = [:]
 
     var callRequests: [Exchange] { self.steps.filter { !$0.isOfRival }.map(\.exchange) }
     var rivalChanges: [Exchange.Change] {

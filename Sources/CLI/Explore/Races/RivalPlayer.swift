@@ -15,7 +15,9 @@ import RequestFaults
     private let isStrong: Bool
     private var remaining: ArraySlice<Exchange>
     private var latest: Exchange?
-    private var roleCounts: [String: Int] = [:]
+    /// The call's requests in the recording and so far, by ``Exchange/stackPlace``.
+    private let usualPositions: [String: [Int]]
+    private var counts: [String: Int] = [:]
     private var isInCall = false
     private(set) var record = RaceRecord()
     /// Why a table could not be made global.
@@ -30,6 +32,9 @@ import RequestFaults
     ) {
         (self.script, self.tables, self.split) = (script, tables, split)
         (self.tokens, self.isStrong, self.remaining) = (tokens, isStrong, script.requests[...])
+        self.usualPositions = Dictionary(grouping: script.call) {
+            script.usualRequests[$0].stackPlace
+        }
     }
 
     private var isAcrossRegions: Bool {
@@ -46,15 +51,18 @@ import RequestFaults
         guard self.isInCall, !self.remaining.isEmpty, self.script.rival.order == .interleaved
         else { return }
         // The rival can change the call's path, and with it the IDs of its requests.
-        let (usual, place) = (self.script.usualRequests, exchange.stackPlace)
-        let count = self.roleCounts[place, default: 0]
-        self.roleCounts[place] = count + 1
-        if self.script.injection.effect != .crash, usual[self.script.target].stackPlace == place,
-            count == usual[..<self.script.target].count(where: { $0.stackPlace == place })
+        let place = exchange.stackPlace
+        let (count, usual) = (self.counts[place, default: 0], self.usualPositions[place] ?? [])
+        self.counts[place] = count + 1
+        let isRepeat = self.record.steps.suffix(4).contains {
+            !$0.isOfRival && $0.exchange.items.map { $0?.id } == exchange.items.map { $0?.id }
+        }
+        if self.script.injection.effect != .crash,
+            usual.dropFirst(count).first == self.script.target
         {
             self.record.reachedTarget = true
-        } else if self.latest?.changes.isEmpty == true,
-            count >= usual.count(where: { $0.stackPlace == place }) + Self.pollsMax
+        } else if self.latest?.changes.isEmpty == true, count >= usual.count + Self.pollsMax,
+            isRepeat
         {
             self.record.wasBlocked = true
         } else {
@@ -76,10 +84,12 @@ import RequestFaults
         guard self.isAcrossRegions else { return }
         try await self.split.release()
         for exchange in self.record.steps.map(\.exchange) {
-            for var change in exchange.changes {
+            for change in exchange.changes {
                 let name = ClusterTables.Name(region: exchange.region, table: change.part.table)
-                change.after = await self.tables.item(change.item.key, name)
-                self.record.converged.append(change)
+                self.record.converged[change.identity] = await self.tables.item(
+                    change.item.key,
+                    name
+                )
             }
         }
     }

@@ -33,7 +33,7 @@ extension TrialRunner {
             var anomaly = isCrash
                 ? crash.anomaly(comparedTo: serial) : race.anomaly(comparedTo: serial)
         else { return nil }
-        if !script.rival.isSameCall, script.requests.isBlind {
+        if !script.rival.isSameCall, script.canGoLast {
             let reversed = try await self.serialRun(.rivalLast, of: trial, mayFork: mayFork)
             if reversed.race.rivalError == nil, race.differences(from: reversed).isEmpty {
                 return nil

@@ -4,6 +4,9 @@ import RequestFaults
 /// Hides the times and IDs that a call generates, so that items of different runs can be compared.
 struct ValueMask {
     static let wildcard: Character = "\u{0}"
+    private static let quantityWords: Set = [
+        "amount", "balance", "bytes", "cents", "count", "size", "total",
+    ]
 
     /// The pieces of text that exist before the call, or that its caller passes in.
     private let given: Set<String>
@@ -27,9 +30,11 @@ struct ValueMask {
 
     func key(_ key: JSONValue) -> String {
         (key.members ?? []).map { member in
-            member.value.pieces.map {
-                self.given.contains($0)
-                    ? $0 : self.piece($0, varies: self.varyingPaths.contains(member.name))
+            member.value.pieces.map { piece in
+                if self.given.contains(piece) { return piece }
+                return piece.hasTime
+                    ? String(Self.wildcard)
+                    : self.piece(piece, varies: self.varyingPaths.contains(member.name))
             }.joined(separator: " ")
         }.joined(separator: "|")
     }
@@ -43,7 +48,11 @@ struct ValueMask {
             let text =
                 varies && value["N"] != nil
                 ? String(Self.wildcard) : self.text(value, varies: varies)
-            result[name.joined(separator: "."), default: []].append(text)
+            // A quantity can look like a time, and a date does not change between two runs.
+            let isQuantity = value["N"] != nil && !Self.quantityWords.isDisjoint(with: path.words)
+            let isDate = value["S"]?.string.map { $0.utf8.count == 10 && $0.contains("-") } == true
+            let exact = !varies && value.isTime && (isQuantity || isDate) ? value.scalarText : nil
+            result[name.joined(separator: "."), default: []].append(exact ?? text)
         }
         return result.mapValues { $0.sorted() }
     }
@@ -58,6 +67,9 @@ struct ValueMask {
     private func text(_ value: JSONValue, varies: Bool) -> String {
         switch value {
         case .string(let text) where text.isTime && text.utf8.count <= 35:
+            return String(Self.wildcard)
+        // A short text with a varying number, such as `shard#7`, has nothing else to compare.
+        case .string(let text) where varies && value.pieces.count <= 2 && text.utf8.count < 16:
             return String(Self.wildcard)
         case .string:
             return value.pieces.map { self.piece($0, varies: varies) }.joined(separator: " ")
@@ -82,6 +94,15 @@ struct ValueMask {
         let looksRandom =
             piece.utf8.count >= 20 && digitCount >= 4 && piece.firstRange(of: "00000") == nil
         return varies && !isSmallNumber || looksRandom ? String(Self.wildcard) : piece
+    }
+}
+
+extension String {
+    /// Whether a piece of a key has a time of day, as `update/2030-01-01T12:00:00/3f2a` does.
+    var hasTime: Bool {
+        self.split(separator: "/").contains {
+            String($0).isTime && !($0.count == 10 && $0.contains("-"))
+        }
     }
 }
 

@@ -106,10 +106,12 @@ extension Exchange {
 
     /// For the first request of a call: the values that the call has not generated itself.
     var givenValues: JSONValue {
-        let keys = zip(self.request.parts, self.items).map { part, item in
-            part.kind != .put
-                ? part.attributes
-                : self.site?.arguments == nil && part.condition != nil ? item?.key ?? .null : .null
+        let keys = zip(self.request.parts, self.items).map { part, item -> JSONValue in
+            guard part.kind.isWrite else { return part.attributes }
+            // Without the arguments, a key counts as given if the write expects that it may exist.
+            let isGiven =
+                self.site?.arguments == nil && (part.kind != .put || part.condition != nil)
+            return isGiven ? item?.key ?? .null : .null
         }
         return [
             "tables": .array(self.request.parts.map { .string($0.table) }),

@@ -8,9 +8,10 @@ struct Interleaving: Codable, Sendable {
         /// The position in ``Interleaving/callers``.
         var caller: Int
         var text: String
+        var isWrite = false
     }
 
-    /// A longer turn of one caller is shown by its start and its end.
+    /// A longer turn of one caller is shown by its start, its first writes and its end.
     private static let turnLengthMax = 6
     private static let stepsMax = 40
 
@@ -35,7 +36,8 @@ struct Interleaving: Codable, Sendable {
             let isCulprit = !isCrash && !step.isOfRival && step.exchange.id == culprit.id
             return Step(
                 caller: step.isOfRival ? 0 : 1,
-                text: Self.text(step.exchange) + (isCulprit ? "  <- this write" : "")
+                text: Self.text(step.exchange) + (isCulprit ? "  <- this write" : ""),
+                isWrite: step.exchange.request.isWrite
             )
         }
         if isCrash {
@@ -54,7 +56,7 @@ struct Interleaving: Codable, Sendable {
         self.append(
             run.exchanges.compactMap { exchange in
                 clients.firstIndex { $0 == exchange.turn?.client }.map {
-                    Step(caller: $0, text: Self.text(exchange))
+                    Step(caller: $0, text: Self.text(exchange), isWrite: exchange.request.isWrite)
                 }
             }
         )
@@ -73,9 +75,15 @@ struct Interleaving: Codable, Sendable {
         while let caller = rest.first?.caller, self.steps.count < Self.stepsMax {
             let turn = rest.prefix { $0.caller == caller }
             rest = rest[turn.endIndex...]
-            let gap = Step(caller: caller, text: "(\(turn.count - 4) more)")
-            self.steps +=
-                turn.count > Self.turnLengthMax ? turn.prefix(2) + [gap] + turn.suffix(2) : turn
+            let writes = turn.indices.filter { turn[$0].isWrite }.prefix(3)
+            let shown = Set(writes + [turn.startIndex] + turn.indices.suffix(2))
+            for index in turn.indices {
+                if turn.count <= Self.turnLengthMax || shown.contains(index) {
+                    self.steps.append(turn[index])
+                } else if shown.contains(index - 1) {
+                    self.steps.append(Step(caller: caller, text: "…"))
+                }
+            }
         }
     }
 

@@ -42,18 +42,21 @@ struct Readiness: Codable, Sendable {
     /// Enters the writes of a passing run.
     mutating func add(_ planner: RacePlanner) {
         for span in planner.spans {
-            let (requests, racing) = (
-                planner.run.exchanges[span], planner.writesAfterReads(in: span)
-            )
+            let requests = planner.run.exchanges[span]
+            // Another thread, or another call of the same statement, may have made the read.
+            let operation = planner.run.exchanges[..<span.lowerBound].suffix(4).filter {
+                $0.isInOperation(of: requests[span.lowerBound])
+            }
+            let followsRead =
+                operation.contains { $0.changes.isEmpty && $0.hasKnownCall } || !requests.isBlind
             let writes = span.filter { !requests[$0].changes.isEmpty }
             for index in writes {
                 let site = requests[index].place
                 self.rows[site] =
                     self.rows[site] ?? Row(site: site, table: requests[index].changes[0].part.table)
-                let isBlind = racing.isEmpty && !requests[..<index].contains(where: \.observesData)
                 for hazard in Hazard.allCases {
                     let isImmune =
-                        hazard == .race && isBlind || hazard == .crash && writes.count == 1
+                        hazard == .race && !followsRead || hazard == .crash && writes.count == 1
                     self.raise(site, hazard, to: isImmune ? .notApplicable : .notTried)
                 }
             }
@@ -70,7 +73,10 @@ struct Readiness: Codable, Sendable {
         ]
         let sites = requests.filter(\.request.isWrite).map(\.place)
         guard let finding, ![.replicationLag, .slowRecovery].contains(finding.class) else {
-            for site in sites { self.raise(site, hazard, to: .survived) }
+            // Without any condition, a call survives its own copy only by writing the same data.
+            let isGuarded = requests.contains { $0.changes.contains { $0.part.condition != nil } }
+            let isWeak = injection.rival?.isSameCall == true && hazard != .crash && !isGuarded
+            for site in sites where !isWeak { self.raise(site, hazard, to: .survived) }
             return
         }
         let result: Result =
