@@ -27,8 +27,8 @@ gc.set_threshold(50_000)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Another build can be tested by naming it, such as one with a sanitizer.
 BINARY = pathlib.Path(os.environ.get("ATOLL_BINARY", ROOT / ".build" / "release" / "atoll"))
-# test_explore_corpus.py runs these tests under `atoll explore`.
-collect_ignore = ["corpus"]
+# Other tests run these under `atoll explore`.
+collect_ignore = ["adapters", "corpus"]
 # The commands that inject faults, or that restart nodes or move their data.
 DISRUPTIVE = {"fault", "node", "cluster", "snapshot"}
 RETRIES_UNDER_FAULTS = 8

@@ -152,7 +152,9 @@ def test_every_case_is_listed():
 
 @pytest.mark.parametrize("case", SINGLE_REGION)
 def test_a_single_region_bug_is_found(explore, case):
-    result = explore("--scope single-region", *pytest_of("bug", *ALL_SINGLE_REGION))
+    # Some of these programs also have a race or a crash, which would be reported first.
+    options = "--scope single-region --skip-effect race,crash"
+    result = explore(options, *pytest_of("bug", *ALL_SINGLE_REGION))
     assert_found(result, case, SINGLE_REGION[case])
 
 

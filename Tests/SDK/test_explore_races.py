@@ -101,7 +101,7 @@ def test_a_finding_is_replayed_kept_as_a_test_and_accepted(project, case):
     [finding] = project.explore("--emit-test", "--accept", *words, status=0)["accepted"]
     [again] = project.explore("--replay", finding["replay"], status=1)["findings"]
     assert again["interleaving"] == finding["interleaving"]
-    assert len(project.explore(*words, status=0)["accepted"]) == 1
+    assert len(project.explore(*words, "--ignore-glob=*/test_atoll_*", status=0)["accepted"]) == 1
 
     (project.folder / "atoll-accepted.txt").unlink()
     [regression] = project.folder.glob("*/test_atoll_*.py")

@@ -1,6 +1,7 @@
 import CommandKit
 import EventLoop
 import Glibc
+import TemporaryClusters
 import UserText
 
 /// One exploration: it alternates between first runs of tests and the trials that those allow.
@@ -173,21 +174,52 @@ import UserText
     // MARK: Runs without faults
 
     private func discover() async throws(ClusterError) {
-        switch try await self.jobs[0].discover() {
-        case .command(let first):
-            try self.check(first, of: "the command")
-            self.record(first, of: nil)
-            guard !self.options.isWholeCommand,
-                self.options.command.contains(where: { $0.hasSuffix("pytest") })
-            else { return }
+        var found = try await Discovery(on: self.jobs[0], self.options)
+        try found.select(self.options.tests)
+        self.report.runner = found.runner
+        self.report.isPytest = found.runner == TestList.pytest
+        for job in self.jobs { job.hasSeveralRunners = found.lists.count > 1 }
+        for list in found.lists { self.plan.add(list) }
+        for notice in self.jobs[0].adapter?.notices ?? [] { self.bar.print("atoll: " + notice) }
+        guard let runner = found.runner else {
+            return try self.useWholeCommand(found.rest ?? Run())
+        }
+        let count = Figures.count(
+            self.plan.unseenTestCount,
+            self.options.runner.runsFiles ? "file" : "test"
+        )
+        if !self.report.isPytest {
+            self.bar.print("exploring \(count) one by one, through \(runner)")
+        }
+        self.plan.hasUnlistedTests = found.rest?.exchanges.isEmpty == false
+        if let problem = found.rest?.problem {
+            self.report.skip(
+                1,
+                "command",
+                "to its end, because it fails after its runner: \(problem)"
+            )
+        }
+    }
+
+    private func useWholeCommand(_ first: Run) throws(ClusterError) {
+        try self.check(first, of: "the command")
+        self.record(first, of: nil)
+        guard !self.options.isWholeCommand else { return }
+        if self.options.command.contains(where: { $0.hasSuffix("pytest") }) {
             self.report.skip(
                 1,
                 "command",
                 "test by test, because pytest did not load Atoll's plugin"
             )
-        case .tests(let collection):
-            self.report.isPytest = true
-            self.plan.add(collection)
+        } else if let name = self.options.adapter?.rawValue {
+            let reason =
+                self.jobs[0].adapter?.notices.first
+                ?? "it found no runner that it knows (see --list-tests)"
+            self.report.skip(
+                1,
+                "command",
+                "test by test, because the \(name) adapter did not attach: \(reason)"
+            )
         }
     }
 
@@ -315,7 +347,7 @@ import UserText
         let (job, hint) = (
             self.jobs[0], "Explore it again: atoll explore -- \(self.options.command.shellLine)"
         )
-        if let test = finding.test, self.report.isPytest {
+        if let test = finding.test, self.report.runner != nil {
             self.record(try await job.firstRun(of: test), of: test)
         }
         self.plan.finishDiscovery()

@@ -11,14 +11,18 @@ public enum ExploreCommand {
     public static let all = CommandSpec.all(
         in: """
             explore: find bugs in your program by rerunning its tests with one fault at a time
-            -- COMMAND …: the tests, in any language; pytest reruns single tests
+            -- COMMAND …: the tests, such as pytest, npm test, go test, mvn test or rspec
             --scope SCOPE: single-region, multi-region or all (default)
             --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
             --skip-effect EFFECT: leave this effect out; may be repeated
             --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
             --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
             --include-test-code: also aim at the requests of fixtures and test functions
-            --whole-command: start pytest again for each trial
+            --test ID: explore only this test; may be repeated
+            --unit UNIT: rerun a test (default), or its file if tests depend on each other
+            --whole-command: rerun all of the command for each trial
+            --list-tests SCRIPT: prints one test per line; COMMAND gets each as {} and $ATOLL_TEST
+            \(LanguageAdapter.option)
             --like EMULATOR: explore a suite that was written for moto or dynamodb-local
             --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
             --budget DURATION: start no trial after this time, and use what is left for pairs
@@ -35,7 +39,7 @@ public enum ExploreCommand {
             --output FOLDER: for replay files, report.html and junit.xml (default .atoll/findings)
             \(CommonOptions.json)
             $ atoll explore -- pytest tests/ # every effect at every call site
-            $ atoll explore --scope single-region --budget 5m -- go test -count=1 ./... # in CI
+            $ atoll explore --scope single-region --budget 5m -- go test ./... # in CI
             $ atoll explore --replay .atoll/findings/3fa2c1d0.json --emit-test # keep it as a test
             = PASS: every call site got every effect that applies, and there is no new finding
             = FAIL: a fault lost data or caused a wrong result
@@ -57,9 +61,12 @@ public enum ExploreCommand {
             }
             options.isExplicit = replay.finding.class.isDamage
             options.includesTestCode = replay.includesTestCode
+            if options.runner.words.isEmpty { options.runner = replay.runner ?? options.runner }
             options.isWholeCommand = replay.finding.test == nil
         }
         try self.checkProgram(options.command.first, like: options.emulator)
+        try options.runner.check(options.command)
+        options.adapter = try LanguageAdapter.chosen(options.runner.adapter, for: options.command)
         let acceptedPath = command.value("--accepted") ?? FindingFiles.defaultAccepted
         let mustExist = command.has("--accepted") && !command.has("--accept")
         let readsAccepted = replay == nil && (mustExist || Files.exists(acceptedPath))
@@ -76,7 +83,12 @@ public enum ExploreCommand {
         var (page, tests) = (String?.none, [String]())
         do throws(FileError) {
             if command.has("--emit-test") {
-                tests = try FindingFiles.writeTests(for: report.findings, options, in: ".")
+                tests = try FindingFiles.writeTests(
+                    for: report.findings,
+                    options,
+                    isPytest: report.isPytest,
+                    in: "."
+                )
             }
             if command.has("--accept"), !report.findings.isEmpty {
                 try FindingFiles.accept(report.findings, in: acceptedPath)

@@ -2,6 +2,7 @@ import ClusterFiles
 import CommandKit
 import Emulators
 import JSON
+import TemporaryClusters
 import Topology
 import UserText
 
@@ -31,6 +32,10 @@ struct ExploreOptions: Sendable {
     private(set) var shard = (index: 0, count: 1)
     var port: UInt16 = 0
     var emulator: Emulator?
+    var runner: RunnerOptions
+    var adapter: LanguageAdapter?
+    /// The only tests to explore; empty for all.
+    let tests: Set<String>
 
     init(_ parsed: ParsedCommand) throws(UsageError) {
         self.command = parsed.program
@@ -39,6 +44,17 @@ struct ExploreOptions: Sendable {
         self.includesTestCode = parsed.has("--include-test-code")
         self.isStrong =
             try parsed.choice("--consistency", among: ["eventual", "strong"]) == "strong"
+        self.tests = Set(parsed.values("--test"))
+        self.runner = RunnerOptions(
+            adapter: parsed.value("--adapter"),
+            runsFiles: try parsed.choice("--unit", among: ["test", "file"]) == "file",
+            listCommand: parsed.value("--list-tests")
+        )
+        if self.isWholeCommand,
+            let option = ["--list-tests", "--unit", "--test"].first(where: parsed.has)
+        {
+            throw UsageError("--whole-command excludes \(option)", hint: "Omit one of them.")
+        }
         try self.chooseEffects(parsed)
         try self.chooseFailingClasses(parsed)
         self.budget = try parsed.duration("--budget")

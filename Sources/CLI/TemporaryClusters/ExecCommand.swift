@@ -18,6 +18,7 @@ import Topology
         --port PORT: also serve localhost:PORT (default with --like dynamodb-local: 8000)
         --no-immediate: do not turn on immediate mode: tables need waiters, reads can be stale
         --keep-credentials: pass on your AWS credentials instead of dummy ones
+        \(LanguageAdapter.option)
         (--with-atoll): use the environment and warnings of the with-atoll script
         $ atoll exec -- npm test # three regions
         $ atoll exec local -- go test ./... # one node that serves every region name
@@ -55,6 +56,7 @@ import Topology
             )
             return self.notFound
         }
+        let adapter = try LanguageAdapter.chosen(command.value("--adapter"), for: command.program)
         let defaultName = emulator == nil ? StartCommand.defaultTopology : "local"
         let source = try TopologySource.named(command.positional(0) ?? defaultName)
         if emulator != nil { try source.topology.checkAllowsEmulation() }
@@ -68,12 +70,18 @@ import Topology
             try await ExecCommand(command, console, on: loop).run(
                 on: source.topology,
                 like: emulator,
-                port: port
+                port: port,
+                adapter: adapter
             )
         }
     }
 
-    private func run(on topology: Topology, like emulator: Emulator?, port: UInt16?)
+    private func run(
+        on topology: Topology,
+        like emulator: Emulator?,
+        port: UInt16?,
+        adapter: LanguageAdapter?
+    )
         async throws(ClusterError) -> Int32
     {
         for number in Inheritance.stopSignals {
@@ -94,7 +102,18 @@ import Topology
             self.console.warnOfRealCredentials(from: source)
         }
         let before = await cluster.requestCount()
-        let status = await self.runProgram(with: variables.setting(["ATOLL_EXEC": "1"]))
+        // With real credentials, a request to AWS may be intended.
+        let redirects = !keepsCredentials || self.command.has("--adapter")
+        let installed = try (redirects ? adapter : nil).map { kind throws(ClusterError) in
+            try InstalledAdapter(kind, in: temporary.root)
+        }
+        let added =
+            installed?.variables(ownPorts: temporary.ports + [port].compactMap { $0 }) ?? [:]
+        let status = await self.runProgram(
+            (installed?.launcher ?? []) + self.command.program,
+            with: variables.setting(["ATOLL_EXEC": "1"]).setting(added)
+        )
+        for notice in installed?.notices ?? [] { self.console.error("warning: " + notice) }
         // A status above 128 means that a signal interrupted the command.
         if status <= 128, await cluster.isUnused(since: before) {
             self.console.warnOfNoRequests()
@@ -134,8 +153,7 @@ import Topology
     }
 
     /// Returns the exit status as a shell would report it.
-    private func runProgram(with variables: ClientEnvironment) async -> Int32 {
-        let words = self.command.program
+    private func runProgram(_ words: [String], with variables: ClientEnvironment) async -> Int32 {
         var program = ChildProcess.Command(words[0], Array(words.dropFirst()))
         program.environment = variables.lines
         program.input = STDIN_FILENO

@@ -88,6 +88,13 @@ public import Topology
             .setting(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
     }
 
+    /// The ports at which the cluster serves DynamoDB.
+    var ports: [UInt16] {
+        let state = self.cluster.state
+        let global = UInt16(clamping: Int(self.topology.globalPort) + state.portOffset)
+        return [state.gatewayPort, global] + state.regions.map(\.port) + state.nodes.map(\.port)
+    }
+
     /// Puts `java` on the command's `PATH` if the cluster replaces DynamoDB Local.
     public func installStandIn(ports: [UInt16]) throws(ClusterError) {
         guard self.emulator == .dynamoDBLocal else { return }

@@ -130,6 +130,8 @@ class Calls:
     def __init__(self) -> None:
         self.calls: list[Call] = []
         self.latest: Call | None = None
+        # The tests of a file that run as one unit number their calls together.
+        self.first_number = 0
 
     def enter(self, frame: FrameType) -> int | None:
         """Returns the number of the call that this frame runs; None beyond the limit."""
@@ -137,7 +139,7 @@ class Calls:
         if not isinstance(call, Call):
             if len(self.calls) == CALLS_MAX:
                 return None
-            call = Call(len(self.calls))
+            call = Call(self.first_number + len(self.calls))
             self.calls.append(call)
             frame.f_trace, frame.f_trace_lines = call.trace, False
         self.latest = call

@@ -41,7 +41,7 @@ class ClientHooks:
         if self.calls and stack.level != TEST_FUNCTION:
             count = len(self.calls.calls)
             site["call"] = self.calls.enter(stack.frames[-1])
-            if site["call"] == count:
+            if len(self.calls.calls) > count:
                 site["arguments"] = possible_ids(given_values(stack.frames[-1]))
         request.headers["x-atoll-call-site"] = json.dumps(site)
 

@@ -1,7 +1,7 @@
 """Replaces pytest's main loop with one that runs the tests which `atoll explore` names.
 
 The worker posts the collected tests and each result, and each response is its next order.
-TestProgram.swift is the other side.
+AdapterRunner.swift is the other side.
 """
 
 from __future__ import annotations
@@ -61,7 +61,12 @@ class Worker:
         self.sites.test_files = {str(item.path) for item in session.items}
         self.hooks.hook_other_clients()
         own = [item.nodeid for item in session.items if "atoll" in fixture_names(item)]
-        items = {item.nodeid: item for item in session.items if item.nodeid not in own}
+        runs_files = os.environ.get("ATOLL_UNIT") == "file"
+        items: dict[str, list[pytest.Item]] = {}
+        for item in session.items:
+            if item.nodeid not in own:
+                unit = item.nodeid.partition("::")[0] if runs_files else item.nodeid
+                items.setdefault(unit, []).append(item)
         collected = {"tests": list(items), "unsupported": own, "brokenFiles": session.testsfailed}
         self.order = self.post({**collected, "protocol": PROTOCOL})
         while name := self.order.get("test"):
@@ -72,19 +77,23 @@ class Worker:
         self.connection.close()
         return True
 
-    def run(self, item: pytest.Item) -> None:
-        self.result = {}
+    def run(self, items: list[pytest.Item]) -> None:
+        self.result, session = {}, items[0].session
         self.variables, self.directory = dict(os.environ), os.getcwd()
-        self.sites.begin(item)
         self.forks.begin_test()
         # With the session as the next item, pytest tears down all other fixtures.
         keeps_session = self.order.get("keepsSession") and not self.has_session_tables
-        following = item.session if keeps_session else None
-        item.ihook.pytest_runtest_protocol(item=item, nextitem=following)
+        last = session if keeps_session else None
+        skipped = []
+        for item, following in zip(items, [*items[1:], last]):
+            self.sites.begin(item)
+            item.ihook.pytest_runtest_protocol(item=item, nextitem=following)
+            item._report_sections.clear()
+            skipped.append(self.result.pop("isSkipped", False))
+        self.result["isSkipped"] = all(skipped)
         if keeps_session and self.has_session_tables:
             with contextlib.suppress(Exception):
-                item.session._setupstate.teardown_exact(None)
-        item._report_sections.clear()
+                session._setupstate.teardown_exact(None)
         # A test that a fault has cut short may not have undone its changes.
         os.environ.clear()
         os.environ.update(self.variables)
@@ -126,6 +135,8 @@ class Worker:
     def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, Any, None]:
         self.post({"phase": "call"})
         self.calls.take()
+        earlier = self.result.get("calls", [])
+        self.calls.first_number = len(earlier)
         self.hooks.hook_other_clients()
         # The explorer has its own timeouts, and pytest-timeout would count all forks as one test.
         getattr(item, "cancel_timeout", lambda: None)()
@@ -133,7 +144,7 @@ class Worker:
             self.pause_level = self.order.get("pausesAtLevel")
         yield
         self.pause_level = None
-        self.result["calls"] = self.calls.take()
+        self.result["calls"] = earlier + self.calls.take()
         if self.forks.result_pipe is None:
             self.post({"phase": "teardown"})
 
@@ -147,7 +158,7 @@ class Worker:
         if report.skipped:
             self.result["isSkipped"] = True
         # The test has had its say by the teardown, which may trip over what a fault left behind.
-        if report.when != "teardown":
+        if report.when != "teardown" and "failure" not in self.result:
             log = [f"--- {title}\n{text}" for title, text in report.sections]
             if report.failed and call.excinfo is None:
                 self.result["failure"] = failure(str(report.longrepr))

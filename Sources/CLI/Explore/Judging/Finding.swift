@@ -42,6 +42,8 @@ struct Finding: Codable, Sendable {
     /// The request's name in the coverage and in the readiness table.
     var site: String?
     var interleaving: Interleaving?
+    /// The runner's arguments that select the test.
+    var rerun: [String]?
 
     init(_ kind: FindingClass, of test: String?, _ what: String) {
         (self.class, self.test, self.what) = (kind, test, Escape.terminal(what, max: 1_000))
@@ -57,7 +59,7 @@ struct Finding: Codable, Sendable {
         // A helper that drops a cursor is at fault itself, whichever caller has built the request.
         let isOfHelper = effect.kind == .remainder && verdict.kind.isDamage
         let frame = isOfHelper ? exchange.site?.frames[0] : verdict.frame ?? exchange.site?.origin
-        self.site = exchange.place
+        (self.site, self.rerun) = (exchange.place, baseline.first.rerun)
         (self.file, self.line, self.stack) = (frame?.file, frame?.line, exchange.site?.frames)
         if case .failed(let failure) = verdict.outcome {
             self.assertion = failure.text ?? failure.message
@@ -79,18 +81,17 @@ struct Finding: Codable, Sendable {
         let tables = baseline.second.exchanges.flatMap {
             $0.request.tables + [$0.streamTable ?? ""]
         }
-        let request = [
-            self.operation, tables.contains(self.table ?? "") ? self.table : "*", self.index,
-            exchange.site == nil ? KeyShape.pattern(key) : nil, self.expression,
-        ]
-        let fingerprints = [frame, exchange.site?.frames[0]].map { frame in
-            let words =
-                [verdict.kind.rawValue, effect.family, frame.map { "\($0.file):\($0.function)" }]
-                + request
+        let table = tables.contains(self.table ?? "") ? self.table : "*"
+        let fingerprints = [frame, exchange.site?.frames[0], nil].map { frame in
+            let words = [
+                verdict.kind.rawValue, effect.family, frame.map { "\($0.file):\($0.function)" },
+                self.operation, table, self.index, frame == nil ? KeyShape.pattern(key) : nil,
+                self.expression,
+            ]
             let text = words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }
             return Escape.terminal(text.joined(separator: " "), max: 1_000)
         }
-        // Files of accepted findings can also name the innermost frame.
+        // Files of accepted findings can also name the innermost frame, or no frame.
         (self.fingerprint, self.aliases) = (
             fingerprints[0], fingerprints.filter { $0 != fingerprints[0] }
         )

@@ -129,7 +129,7 @@ struct Injection: Codable, Hashable, Sendable {
 
 /// One run of one test with faults.
 struct Trial: Codable, Hashable, Sendable {
-    /// The ID of a pytest test; nil for a whole command.
+    /// The ID of a test; nil for a whole command.
     var test: String?
     var injections: [Injection]
 }

@@ -39,6 +39,8 @@ struct Run: Sendable {
     var calls: [ProgramCall] = []
     /// What the test has printed, and its failure.
     var log = ""
+    /// The runner's arguments that select the test.
+    var rerun: [String]?
     /// The tables that the run has created, each with the number of earlier requests on items.
     var createdTables: [(name: String, position: Int)] = []
     var race = RaceRecord()

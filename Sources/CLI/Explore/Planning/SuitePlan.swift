@@ -19,7 +19,10 @@ struct SuitePlan {
     private(set) var testCount = 0
     private(set) var requestCount = 0
 
-    private var collection = TestProgram.Collection()
+    private var brokenFileCount = 0
+    private var unsupportedCount = 0
+    /// Whether the command sends requests on items after its last runner.
+    var hasUnlistedTests = false
     private var queue: ArraySlice<String> = []
     private var unseenTests: Set<String> = []
     /// The runs without a request of the program; their tests are the program if no test has one.
@@ -42,15 +45,17 @@ struct SuitePlan {
     var unseenTestCount: Int { self.unseenTests.count }
 
     /// Queues the tests so that each file and function is reached early.
-    mutating func add(_ collection: TestProgram.Collection) {
-        self.collection = collection
+    mutating func add(_ list: TestList) {
+        self.brokenFileCount += list.brokenFiles
+        self.unsupportedCount += list.unsupported.count
+        let tests = Set(list.tests).subtracting(self.unseenTests)
         var (counts, random) = ([Substring: Int](), SplitMix64(seed: self.options.seed))
-        let ranked = self.options.share(of: collection.tests.sorted()).map { test in
+        let ranked = self.options.share(of: tests.sorted()).map { test in
             let names = [test.prefix { $0 != "[" }, test.prefix { $0 != ":" }]
             for name in names { counts[name, default: 0] += 1 }
             return (test: test, rank: (counts[names[0]] ?? 0, counts[names[1]] ?? 0, random.next()))
         }
-        self.queue = ranked.sorted { $0.rank < $1.rank }.map(\.test)[...]
+        self.queue += ranked.sorted { $0.rank < $1.rank }.map(\.test)
         self.unseenTests = Set(self.queue)
     }
 
@@ -173,18 +178,22 @@ struct SuitePlan {
     func summarize(into report: inout Report, reasonToStop: String) {
         var coverage = Coverage(self.schedule, reasonToStop: reasonToStop)
         let unplanned = self.unseenTests.count + (self.hasProgram ? 0 : self.deferred.count)
-        coverage.testsLeft = unplanned + self.truncatedTests.count + self.collection.brokenFiles
+        coverage.testsLeft = unplanned + self.truncatedTests.count + self.brokenFileCount
         // A few failing tests are skipped, but a suite that mostly fails proves little.
         let isMostlyFailing = self.failedCount > self.testCount + self.earlier.finishedTests.count
         coverage.testsLeft += self.hungCount + (isMostlyFailing ? self.failedCount : 0)
+        if self.hasUnlistedTests {
+            coverage.testsLeft += 1
+            report.skip(1, "step", "of the command after its last runner (see --whole-command)")
+        }
         coverage.faultsFromEarlierRuns = self.earlier.covered.count
         report.coverage = coverage
         report.readiness = self.readiness.table(open: self.schedule.open.keys)
         report.trialsLeft = self.schedule.open.values.count { $0 == nil }
         report.skip(unplanned, "test", reasonToStop)
         report.skip(report.trialsLeft, "trial", reasonToStop)
-        report.skip(self.collection.brokenFiles, "test file", "that pytest could not collect")
-        report.skip(self.collection.unsupported.count, "test", "that use the atoll fixture")
+        report.skip(self.brokenFileCount, "test file", "that the runner could not load")
+        report.skip(self.unsupportedCount, "test", "that use the atoll fixture")
         report.skip(
             self.truncatedTests.count,
             "test",
@@ -213,6 +222,7 @@ struct SuitePlan {
                 (["tests fail without any fault"] + failing).joined(separator: "\n  "),
                 hint:
                     "If they were written for another emulator, add --like moto or dynamodb-local."
+                    + "\n  If they depend on each other, add --unit file or --whole-command."
             )
         } else if !notes.isEmpty {
             throw ClusterError(

@@ -70,7 +70,7 @@ struct CrashJudge {
         -> Bool
     {
         guard once.allSatisfy({ $0.kind == .extra }) else { return false }
-        let references = Set(self.omitted.filter { $0.before != .null }.flatMap(\.after.pieces))
+        let references = Set(self.omitted.flatMap(\.after.pieces))
         let isUnreferenced = self.applied.contains { change in
             (change.item.key.members ?? []).contains { member in
                 member.value.pieces.contains {

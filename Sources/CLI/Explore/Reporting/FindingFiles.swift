@@ -16,6 +16,7 @@ struct ReplayFile: Codable, Sendable {
     var like: String?
     /// The classes that failed the exploration.
     var failOn: [FindingClass]?
+    var runner: RunnerOptions?
     var finding: Finding
 
     static func read(_ path: String) throws(UsageError) -> ReplayFile {
@@ -47,7 +48,7 @@ struct ReplayFile: Codable, Sendable {
     /// A test that fails for as long as the finding's effect breaks the program.
     ///
     /// It explores again instead of replaying, because a fix usually changes the requests.
-    var regressionTest: String {
+    func regressionTest(inPython: Bool) -> String {
         let effects = (self.finding.trial?.injections ?? []).map(\.effect.name)
         var options = ["explore", "--effect", effects.joined(separator: ",")]
         if effects.count > 1 { options += ["--budget", "10m"] }
@@ -59,22 +60,25 @@ struct ReplayFile: Codable, Sendable {
         let comment = [self.finding.location, self.finding.what].map {
             "# \(Escape.terminal($0, max: 300))\n"
         }.joined()
-        guard let test = self.finding.test else {
+        options += self.runner?.words ?? []
+        let rivalTest = self.finding.trial?.injections[0].rival?.borrowed?.test
+        guard inPython, let test = self.finding.test else {
+            options += [self.finding.test, rivalTest].compactMap { $0.map { "--test=" + $0 } }
             let words = ["atoll"] + options + ["--"] + self.command
             return "#!/bin/sh\n\(comment)exec \(words.shellLine)\n"
         }
         func literal(_ text: String) -> String {
             String(decoding: JSONValue.string(text).serialized(), as: UTF8.self)
         }
-        let rivalTest = self.finding.trial?.injections[0].rival?.borrowed?.test
         let arguments =
             ([test] + options.dropFirst()).map(literal).joined(separator: ", ")
             + (rivalTest.map { ", rival_test=" + literal($0) } ?? "")
+        // Python would read `coding:` in a comment on the first two lines as an encoding.
         return """
-            \(comment)from pytest_atoll.regression import assert_no_findings
+            from pytest_atoll.regression import assert_no_findings
 
 
-            def test_survives_\(effects[0].split(separator: "-").joined(separator: "_"))(request):
+            \(comment)def test_survives_\(effects[0].replacing("-", with: "_"))(request):
                 assert_no_findings(request, \(arguments))
 
             """
@@ -143,16 +147,22 @@ enum FindingFiles {
     }
 
     /// Writes a regression test for each finding unless it exists, and returns the paths.
-    static func writeTests(for findings: [Finding], _ options: ExploreOptions, in folder: String)
+    static func writeTests(
+        for findings: [Finding],
+        _ options: ExploreOptions,
+        isPytest: Bool,
+        in folder: String
+    )
         throws(FileError) -> [String]
     {
         var paths: [String] = []
         for finding in findings where finding.trial != nil {
             // Beside the test that showed it, so that the same settings apply.
-            let file = finding.test.map { String($0.prefix { $0 != ":" }) }
+            let file = (isPytest ? finding.test : nil).map { String($0.prefix { $0 != ":" }) }
             let place = file.flatMap { Files.exists($0) ? Files.directory(of: $0) : nil } ?? folder
             let path = "\(place)/test_atoll_\(finding.id).\(file == nil ? "sh" : "py")"
-            _ = try Files.create(Array(ReplayFile(finding, options).regressionTest.utf8), at: path)
+            let text = ReplayFile(finding, options).regressionTest(inPython: isPytest)
+            _ = try Files.create(Array(text.utf8), at: path)
             paths.append(path)
         }
         return paths
@@ -163,7 +173,7 @@ extension ReplayFile {
     init(_ finding: Finding, _ options: ExploreOptions) {
         (self.command, self.isStrong, self.port) = (options.command, options.isStrong, options.port)
         (self.includesTestCode, self.finding) = (options.includesTestCode, finding)
-        self.failOn = options.failingClasses
+        (self.failOn, self.runner) = (options.failingClasses, options.runner)
         self.like = options.emulator?.rawValue
     }
 }

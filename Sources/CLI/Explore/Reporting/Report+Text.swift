@@ -29,6 +29,9 @@ extension Finding {
             let others = self.tests.dropFirst().map { Escape.terminal($0, max: 200) }
             lines.append("Also in: \(NameList.text(others, max: 3))")
         }
+        if let rerun = self.rerun {
+            lines.append("Select:  " + Escape.terminal(rerun.shellLine, max: 500))
+        }
         if let log = self.log { lines.append("Log:     \(Escape.shell(log))") }
         guard let replay = self.replay.map(Escape.shell) else { return lines }
         let strong =
@@ -51,7 +54,7 @@ extension Report {
             + (losses > 0 ? " (\(losses) with data loss)" : "")
             + (self.trialsLeft > 0 ? " in \(self.trials) of " : " in ")
             + Figures.count(self.trials + self.trialsLeft, "trial")
-            + (self.isPytest ? " of \(Figures.count(self.tests, "test"))" : "")
+            + (self.runner != nil ? " of \(Figures.count(self.tests, "test"))" : "")
             + (self.accepted.isEmpty ? "" : ", \(self.accepted.count) accepted")
             + (self.isInterrupted ? ", interrupted after " : ", ")
             + "\((self.seconds * 10).rounded() / 10) s"

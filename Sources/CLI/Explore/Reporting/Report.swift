@@ -28,6 +28,8 @@ struct Report: Codable, Sendable {
     var seed: UInt64
     var consistency: String
     var isPytest = false
+    /// The runner that ran single tests; nil for a whole command.
+    var runner: String?
     var isInterrupted = false
     var seconds = 0.0
     /// The tests that use DynamoDB, and the requests that they make.

@@ -44,12 +44,13 @@ struct ProgressFile {
     private var otherFiles: [String: UInt64] = [:]
 
     init(in folder: String, _ options: ExploreOptions) {
-        let settings = [
+        var settings = [
             Files.currentDirectory, options.emulator?.rawValue ?? "",
             "\(options.isStrong) \(options.isWholeCommand) \(options.includesTestCode)",
             "\(options.shard)",
             "\(options.isExplicit) \(options.assumesGlobalTables) \(Files.size(Program.ownPath))",
         ]
+        settings += options.runner.words + options.tests.sorted()
         let words =
             options.command + options.effects.map(\.name) + options.failingClasses.map(\.rawValue)
             + settings + options.accepted.sorted()

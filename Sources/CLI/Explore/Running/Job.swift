@@ -6,10 +6,10 @@ import Topology
 
 /// Runs tests one at a time from a clean state, with its own cluster, proxy and program.
 @MainLoop final class Job {
-    /// What the first start of the command has shown.
+    /// How far the command has run.
     enum Suite {
-        case tests(TestProgram.Collection)
-        /// The command is no pytest with the plugin, and this was its first run.
+        case tests(TestList)
+        /// The command has ended without listing further tests.
         case command(Run)
     }
 
@@ -28,6 +28,7 @@ import Topology
         var firstFork: Run?
     }
 
+    static let runnersMax = 1_000
     /// A shorter test runs again faster than a process with boto3 forks.
     private static let forkCost: UInt64 = 100_000_000
 
@@ -50,7 +51,11 @@ import Topology
     private let temporary: TemporaryCluster
     private let tables: ClusterTables
     private let proxy = ProxyServer()
-    private let program: TestProgram
+    private let runner: any TestRunner
+    let adapter: InstalledAdapter?
+    /// The tests of the runner that takes orders.
+    private var list: TestList?
+    var hasSeveralRunners = false
     private var interceptor: Interceptor?
     /// Whether the next run needs a new process, because this one's state is in doubt.
     var needsRestart = false
@@ -92,19 +97,31 @@ import Topology
             ConnectionPool(loop),
             like: options.emulator
         )
-        self.program = TestProgram(log: self.temporary.root + "/output.log", on: loop)
+        let root = self.temporary.root
+        self.adapter = try options.adapter.map { kind throws(ClusterError) in
+            try InstalledAdapter(kind, in: root)
+        }
+        let process = TestProcess(log: root + "/output.log", on: loop)
+        let command = (self.adapter?.launcher ?? []) + options.command
+        self.runner =
+            options.runner.listCommand.map {
+                CommandPairRunner(list: $0, run: command, process, folder: root)
+            }
+            ?? AdapterRunner(command, process)
         self.proxy.handler = { [unowned self] in await self.respond(to: $0) }
     }
 
+    var output: String { self.runner.process.output }
+
     func interrupt() {
         self.isInterrupted = true
-        self.program.terminate()
+        self.runner.process.terminate()
     }
 
     /// Returns the list of requests that only `--like` has accepted.
     func stop() async -> String {
         if !self.isInterrupted { try? await self.resumePausedTest() }
-        await self.program.stop()
+        await self.runner.stop()
         self.proxy.close()
         self.proxy.handler = { _ in nil }
         self.tables.pool.close()
@@ -113,14 +130,24 @@ import Topology
 
     /// Starts the command for the first time.
     func discover() async throws(ClusterError) -> Suite {
+        try await self.awaitList(self.launch(.init()))
+    }
+
+    /// Dismisses the runner, so that the command can go on to its next one.
+    func nextRunner() async throws(ClusterError) -> Suite {
+        try self.runner.send(.init())
+        return try await self.awaitList(self.intercept(.init()))
+    }
+
+    private func awaitList(_ interceptor: Interceptor) async throws(ClusterError) -> Suite {
         let start = self.loop.now
-        let interceptor = try await self.launch(.init())
-        let event = await self.program.nextEvent(timeout: self.options.baselineTimeout.usual)
+        let event = await self.runner.nextEvent(timeout: self.options.baselineTimeout.usual)
         guard case .collected(let collection) = event else {
             return .command(try await self.finish(interceptor, event, since: start))
         }
         _ = try await interceptor.finish()
         self.initialTables = try await self.tables.snapshot()
+        self.list = collection
         return .tests(collection)
     }
 
@@ -186,29 +213,37 @@ import Topology
     ) async throws(ClusterError) -> Interceptor {
         try await self.resumePausedTest()
         let isUsable =
-            self.program.isRunning && !self.needsRestart && !self.singleUseTests.contains(test)
+            self.runner.isReady && !self.needsRestart && !self.singleUseTests.contains(test)
+            && self.runnerHas(test)
         if try await !(isUsable ? self.tables.reset(to: self.initialTables) : false) {
-            guard case .tests = try await self.discover() else {
-                let lines = self.program.output.lastLines(20)
+            var suite = try await self.discover()
+            while case .tests = suite, !self.runnerHas(test) { suite = try await self.nextRunner() }
+            guard case .tests = suite else {
+                let lines = self.output.lastLines(20)
                 throw ClusterError(
-                    (["pytest did not collect its tests when it was started again"] + lines).joined(
-                        separator: "\n  "
-                    ),
+                    (["the command did not list its tests when it was started again"] + lines)
+                        .joined(
+                            separator: "\n  "
+                        ),
                     hint: ""
                 )
             }
         }
         self.isUsed = true
         let keepsSession = self.keepsSession && self.options.forks
-        self.program.send(.init(test: test, pausesAtLevel: level, keepsSession: keepsSession))
+        try self.runner.send(.init(test: test, pausesAtLevel: level, keepsSession: keepsSession))
         return self.intercept(settings)
+    }
+
+    private func runnerHas(_ test: String) -> Bool {
+        !self.hasSeveralRunners || self.list?.tests.contains(test) == true
     }
 
     private func wait(for interceptor: Interceptor, _ timeout: Timeout) async throws(ClusterError)
         -> Run
     {
         let start = self.loop.now
-        let event = await self.program.nextEvent(timeout: timeout.usual + timeout.grace)
+        let event = await self.runner.nextEvent(timeout: timeout.usual + timeout.grace)
         var run = try await self.finish(interceptor, event, since: start)
         run.isSlow = run.nanoseconds > timeout.usual
         return run
@@ -222,14 +257,15 @@ import Topology
     private func pause(_ test: String, like baseline: Run, level: Int?) async throws(ClusterError)
         -> Bool
     {
-        guard self.options.forks, self.canFork[test] != false, !self.needsRestart,
+        guard self.options.forks, self.list?.runner == TestList.pytest,
+            !self.options.runner.runsFiles, self.canFork[test] != false, !self.needsRestart,
             baseline.nanoseconds > Self.forkCost, baseline.isUndoable(from: level)
         else { return false }
         if self.checkpoint?.test == test { return true }
         let settings = Interceptor.Settings(like: baseline, level: level)
         let timeout = Timeout(usual: 5_000_000_000 + 3 * baseline.nanoseconds)
         let interceptor = try await self.begin(test, settings, pausingAt: level)
-        let event = await self.program.nextEvent(timeout: timeout.usual)
+        let event = await self.runner.nextEvent(timeout: timeout.usual)
         guard case .paused = event else {
             _ = try await self.finish(interceptor, event, since: self.loop.now)
             self.stopForking(test)
@@ -257,7 +293,7 @@ import Topology
     {
         guard let checkpoint = self.checkpoint, try await self.tables.reset(to: checkpoint.tables)
         else { return nil }
-        self.program.send(.init(forks: true))
+        try self.runner.send(.init(forks: true))
         var run = try await self.wait(
             for: self.intercept(settings, from: checkpoint.recorder),
             timeout
@@ -270,7 +306,7 @@ import Topology
     private func resumePausedTest() async throws(ClusterError) {
         guard let checkpoint = self.checkpoint.take() else { return }
         try await self.tables.reset(to: checkpoint.tables)
-        self.program.send(.init())
+        try self.runner.send(.init())
         _ = try await self.wait(
             for: self.intercept(.init(), from: checkpoint.recorder),
             self.options.baselineTimeout
@@ -281,17 +317,19 @@ import Topology
 
     private func launch(_ settings: Interceptor.Settings) async throws(ClusterError) -> Interceptor
     {
-        await self.program.stop()
+        await self.runner.stop()
         try await self.tables.reset(to: [:])
         guard !self.isInterrupted else { throw ClusterError("interrupted", hint: "") }
         (self.needsRestart, self.isUsed, self.checkpoint) = (false, false, nil)
         let address = "http://127.0.0.1:\(self.proxy.port)"
+        let path = self.options.isWholeCommand ? nil : (self.runner as? AdapterRunner)?.path
         let environment = self.temporary.variables(keepsCredentials: false).setting([
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
-            "ATOLL_EXPLORE": self.options.isWholeCommand ? address : address + self.program.path,
-        ])
+            "ATOLL_EXPLORE": address + (path ?? ""),
+            "ATOLL_UNIT": self.options.runner.runsFiles ? "file" : "test",
+        ]).setting(self.adapter?.variables(ownPorts: [self.proxy.port]) ?? [:])
         let interceptor = self.intercept(settings)
-        try self.program.start(self.options.command, environment)
+        try self.runner.start(environment)
         return interceptor
     }
 
@@ -302,8 +340,8 @@ import Topology
         var settings = settings
         settings.isStrong = self.options.isStrong
         let preemptions = settings.isControlRun ? nil : settings.injections.first?.preemptions
-        let scheduler = ClientScheduler(preemptions ?? [], on: self.loop) { [program] in
-            program.isIdle
+        let scheduler = ClientScheduler(preemptions ?? [], on: self.loop) { [runner] in
+            runner.process.isIdle
         }
         let interceptor = Interceptor(
             settings,
@@ -317,7 +355,7 @@ import Topology
         return interceptor
     }
 
-    private func finish(_ interceptor: Interceptor, _ event: TestProgram.Event, since start: UInt64)
+    private func finish(_ interceptor: Interceptor, _ event: RunnerEvent, since start: UInt64)
         async throws(ClusterError) -> Run
     {
         let nanoseconds = self.loop.now - start
@@ -329,10 +367,10 @@ import Topology
                 ?? (message.isSkipped == true ? .skipped : .passed)
         case .exited(0): outcome = .passed
         case .exited(let status):
-            let line = self.program.output.failureLine.map { ": \($0)" } ?? ""
+            let line = self.output.failureLine.map { ": \($0)" } ?? ""
             outcome = .failed(.init(message: "exit status \(status)\(line)"))
         case .timedOut, .collected, .paused:
-            await self.program.stop()
+            await self.runner.stop()
             outcome = .hung
         }
         var run = try await interceptor.finish()
@@ -340,8 +378,9 @@ import Topology
         (run.outcome, run.nanoseconds, run.endedAt) = (outcome, nanoseconds, self.loop.now)
         if case .finished(let message) = event {
             (run.calls, run.log) = (message.calls ?? [], message.log ?? "")
+            run.rerun = message.rerun
         } else {
-            (run.log, self.checkpoint) = (self.program.output, nil)
+            (run.log, self.checkpoint) = (self.output, nil)
         }
         return run
     }
@@ -349,13 +388,17 @@ import Topology
     private func respond(to request: ProxyRequest) async -> ProxyResponse? {
         // The gateway would take another user's control request for one of this process.
         guard !request.path.hasPrefix("/_atoll") else { return ProxyResponse(status: 404, [:]) }
-        guard request.path == self.program.path else {
+        guard let runner = self.runner as? AdapterRunner, request.path == runner.path else {
             return await self.interceptor?.respond(to: request)
         }
-        guard let message: TestProgram.Message = try? JSONValue(parsing: request.body).decoded()
-        else { return ProxyResponse(status: 400, [:]) }
+        let message: RunnerMessage
+        do {
+            message = try JSONValue(parsing: request.body).decoded()
+        } catch {
+            return ProxyResponse(status: 400, ["error": .string("\(error)")])
+        }
         guard let phase = message.phase else {
-            return ProxyResponse(await self.program.receive(message))
+            return ProxyResponse(await runner.receive(message))
         }
         await self.interceptor?.enter(phase)
         return ProxyResponse([])

@@ -22,7 +22,7 @@ struct ProxyRequest: Sendable {
             ? target.split(separator: ".").last.map(String.init) : nil
     }
 
-    /// The call site that the pytest plugin has attached.
+    /// The call site that an adapter has attached.
     var site: CallSite? {
         self.header("x-atoll-call-site").flatMap { try? JSONValue(parsing: $0).decoded() }
     }

@@ -1,0 +1,40 @@
+import CommandKit
+
+/// How the user's tests are listed and run; a replay file keeps these options.
+struct RunnerOptions: Codable, Sendable {
+    /// The programs that are one runner, after which the command cannot start another.
+    private static let runners: Set = ["pytest", "jest", "vitest", "mocha", "rspec", "go"]
+
+    /// The value of `--adapter`.
+    var adapter: String?
+    var runsFiles = false
+    var listCommand: String?
+
+    /// The same options for another command line.
+    var words: [String] {
+        (self.adapter.map { ["--adapter", $0] } ?? []) + (self.runsFiles ? ["--unit", "file"] : [])
+            + (self.listCommand.map { ["--list-tests", $0] } ?? [])
+    }
+
+    func mayStartSeveralRunners(_ command: [String]) -> Bool {
+        let name = String(command[0].split(separator: "/").last ?? "")
+        let isInterpreter =
+            name.hasPrefix("python") || ["uv", "poetry", "bundle", "npx"].contains(name)
+        let isOneRunner =
+            Self.runners.contains(name)
+            || isInterpreter && command.contains(where: Self.runners.contains)
+        return self.listCommand == nil && !isOneRunner
+    }
+
+    /// Throws unless the command takes a listed test's name as text.
+    func check(_ command: [String]) throws(UsageError) {
+        guard self.listCommand != nil, command.count > 2, command[0].hasSuffix("sh"),
+            command[1].hasPrefix("-"),
+            command[2].contains(CommandPairRunner.placeholder)
+        else { return }
+        throw UsageError(
+            "{} in a shell script would run a test's name as code",
+            hint: "Use \"$ATOLL_TEST\" there instead."
+        )
+    }
+}

@@ -1,0 +1,106 @@
+import CommandKit
+import EventLoop
+import Glibc
+import Topology
+import UserText
+
+/// The user's command as a child process, with the events of its runner.
+@MainLoop final class TestProcess {
+    private let loop: EventLoop
+    private let log: String
+    private var process: ChildProcess?
+    private var events: [RunnerEvent] = []
+    private var onEvent: (() -> Void)?
+
+    init(log: String, on loop: EventLoop) { (self.log, self.loop) = (log, loop) }
+
+    var isRunning: Bool { self.process != nil }
+
+    /// Whether every thread of the command and of its descendants is sleeping.
+    var isIdle: Bool {
+        var pids = self.process.map { ["\($0.pid)"] } ?? []
+        while let pid = pids.popLast() {
+            for thread in Files.names(in: "/proc/\(pid)/task") {
+                let folder = "/proc/\(pid)/task/\(thread)"
+                let status = ((try? Files.read(folder + "/stat")) ?? []).split(
+                    separator: UInt8(ascii: ")")
+                ).last
+                if status?.dropFirst().first.map("RD".utf8.contains) == true { return false }
+                pids += ((try? Files.read(folder + "/children")) ?? []).split(separator: 0x20).map {
+                    String(decoding: $0, as: UTF8.self)
+                }
+            }
+        }
+        return true
+    }
+
+    /// The end of what the command has printed.
+    var output: String { String(decoding: Files.tail(self.log, limit: 256 << 10), as: UTF8.self) }
+
+    func start(
+        _ words: [String],
+        _ environment: ClientEnvironment,
+        onExit: @escaping @MainLoop () -> Void = {}
+    ) throws(ClusterError) {
+        let output = open(self.log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o600)
+        let input = open("/dev/null", O_RDONLY | O_CLOEXEC)
+        defer { for file in [input, output] { close(file) } }
+        var command = ChildProcess.Command(words[0], Array(words.dropFirst()), output: output)
+        (command.environment, command.input) = (environment.lines, input)
+        command.endWithParent(signal: "KILL")
+        self.events = []
+        do throws(LoopError) {
+            self.process = try self.loop.spawn(command) { status, signal in
+                // The command leads a process group, in which it may have left children.
+                if let pid = self.process.take()?.pid { _ = kill(-pid, SIGKILL) }
+                onExit()
+                self.post(.exited(status: signal == 0 ? Int32(status) : 128 + signal))
+            }
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+
+    /// Kills the command with everything that it has started; the event of its exit follows.
+    func terminate() { self.process?.killWithDescendants() }
+
+    func stop() async {
+        self.terminate()
+        while self.isRunning { _ = await self.nextEvent(timeout: 1_000_000_000) }
+    }
+
+    func nextEvent(timeout: UInt64) async -> RunnerEvent {
+        if self.events.isEmpty {
+            let timer = self.loop.timer(afterNanoseconds: timeout) { self.post(.timedOut) }
+            await withCheckedContinuation { continuation in self.onEvent = { continuation.resume() }
+            }
+            timer.cancel()
+        }
+        return self.events.removeFirst()
+    }
+
+    func post(_ event: RunnerEvent) {
+        self.events.append(event)
+        self.onEvent.take()?()
+    }
+}
+
+/// The output of a command.
+extension String {
+    func lastLines(_ count: Int) -> [String] {
+        self.suffix(8_000).split(whereSeparator: \.isNewline).suffix(count).map {
+            Escape.terminal($0, max: 200)
+        }
+    }
+
+    /// The first line in which a common test runner names a failed test, or else the last line.
+    var failureLine: String? {
+        let marks = ["--- FAIL", "FAILED ", "FAIL: ", "not ok ", "✖ ", "● ", "1) ", "[ERROR] "]
+        let lines = self.utf8.split(separator: 0x0A).map {
+            Substring($0).drop(while: \.isWhitespace)
+        }
+        return (lines.first { line in marks.contains { line.hasPrefix($0) } } ?? lines.last).map(
+            String.init
+        )
+    }
+}

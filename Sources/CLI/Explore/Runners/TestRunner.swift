@@ -1,0 +1,68 @@
+import CommandKit
+import EventLoop
+import JSON
+import Topology
+
+/// Lists the user's tests, and runs them one at a time.
+@MainLoop protocol TestRunner: AnyObject {
+    var process: TestProcess { get }
+    /// Whether it can take an order without another start.
+    var isReady: Bool { get }
+
+    /// The next event is ``RunnerEvent/collected(_:)``, unless the command cannot list its tests.
+    func start(_ environment: ClientEnvironment) throws(ClusterError)
+    func send(_ order: RunnerOrder) throws(ClusterError)
+    func nextEvent(timeout: UInt64) async -> RunnerEvent
+    func stop() async
+}
+
+enum RunnerEvent: Sendable {
+    case collected(TestList)
+    /// The test waits before its first request of the program, and can be forked.
+    case paused
+    case finished(RunnerMessage)
+    case exited(status: Int32)
+    case timedOut
+}
+
+struct TestList: Sendable {
+    static let pytest = "pytest"
+
+    /// The name of the runner, such as `jest`.
+    var runner: String
+    var tests: [String]
+    /// The tests that use the `atoll` fixture.
+    var unsupported: [String] = []
+    /// The number of files that the runner could not load.
+    var brokenFiles = 0
+}
+
+/// What a runner is to do next; an empty order resumes a paused test, or else ends the runner.
+struct RunnerOrder: Codable, Sendable {
+    var test: String?
+    /// Pauses the test at the first request from code of this level, if forking is safe there.
+    var pausesAtLevel: Int?
+    /// Keeps session fixtures for the next test, unless they use DynamoDB.
+    var keepsSession = false
+    /// Runs the rest of the paused test in a copy of the process.
+    var forks = false
+}
+
+/// An adapter's message, as `docs/reference/runner-protocol.md` describes it.
+///
+/// Only the pytest plugin pauses and forks.
+struct RunnerMessage: Codable, Sendable {
+    /// Nil for a plugin that takes a list of tests in place of an order.
+    var `protocol`: Int?
+    var runner: String?
+    var brokenFiles: Int?
+    var isPaused: Bool?
+    var calls: [ProgramCall]?
+    var log: String?
+    var rerun: [String]?
+    var tests: [String]?
+    var unsupported: [String]?
+    var phase: Phase?
+    var failure: Run.Failure?
+    var isSkipped: Bool?
+}

@@ -1,0 +1,110 @@
+public import CommandKit
+import UserText
+
+/// Code that is loaded into the user's tests, to redirect their requests and to run them singly.
+///
+/// Its files are in `scripts/adapters`. Python has the pytest plugin instead.
+public enum LanguageAdapter: String, CaseIterable, Sendable {
+    case node, go, java, ruby
+
+    public static let option =
+        "--adapter NAME: node, go, java, ruby or none (default: chosen by the command)"
+
+    /// Programs that only start others.
+    private static let launchers: Set = [
+        "sh", "bash", "env", "make", "just", "task", "nice", "timeout",
+    ]
+
+    private var programs: Set<String> {
+        switch self {
+        case .node: ["node", "npm", "npx", "yarn", "pnpm", "jest", "vitest", "mocha"]
+        case .go: ["go"]
+        case .java: ["java", "mvn", "mvnw", "gradle", "gradlew"]
+        case .ruby: ["ruby", "bundle", "rspec", "rake"]
+        }
+    }
+
+    private var projectFiles: [String] {
+        switch self {
+        case .node: ["package.json"]
+        case .go: ["go.mod"]
+        case .java: ["pom.xml", "build.gradle", "build.gradle.kts"]
+        case .ruby: ["Gemfile"]
+        }
+    }
+
+    /// The adapter that `--adapter` names, or else the one for this command.
+    public static func chosen(_ name: String?, for command: [String]) throws(UsageError)
+        -> LanguageAdapter?
+    {
+        guard let name else { return self.detected(for: command) }
+        guard name == "none" || Self(rawValue: name) != nil else {
+            throw UsageError(
+                "--adapter \(Escape.terminal(name)) is not valid",
+                hint: "Use one of \(self.allCases.map(\.rawValue).joined(separator: ", ")), none."
+            )
+        }
+        return Self(rawValue: name)
+    }
+
+    /// A launcher's later words decide, and if those name no program, the files of the project.
+    private static func detected(for command: [String]) -> LanguageAdapter? {
+        func name(_ path: some StringProtocol) -> String {
+            String(path.split(separator: "/").last ?? "")
+        }
+        let first = name(command.first ?? "")
+        guard self.launchers.contains(first) || first.hasSuffix(".sh") else {
+            return self.allCases.first { $0.programs.contains(first) }
+        }
+        let words = command.flatMap { $0.split { " ;&|()\n".contains($0) } }.filter {
+            !$0.contains("=")
+        }.map(name)
+        // Earlier programs are likely to prepare the tests.
+        for word in words.reversed() {
+            if word == "pytest" { return nil }
+            if let adapter = self.allCases.first(where: { $0.programs.contains(word) }) {
+                return adapter
+            }
+        }
+        return self.allCases.first { $0.projectFiles.contains(where: Files.exists) }
+    }
+}
+
+/// An adapter's files in the folder of a temporary cluster.
+public struct InstalledAdapter: Sendable {
+    private static let noticeBytesMax = 4_096
+
+    private let folder: String
+    private var workFolder: String { self.folder + "-work" }
+
+    public init(_ adapter: LanguageAdapter, in root: String) throws(ClusterError) {
+        self.folder = root + "/adapter"
+        let source = "built-in:/adapters/" + adapter.rawValue
+        do throws(FileError) {
+            for path in [self.folder, self.workFolder] { try Files.createDirectory(path) }
+            for name in BuiltInFiles.names(in: source) {
+                try Files.write(try Files.read("\(source)/\(name)"), to: "\(self.folder)/\(name)")
+            }
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+
+    /// The words to put before a command.
+    public var launcher: [String] { ["/bin/sh", self.folder + "/start.sh"] }
+
+    /// Requests to the `ownPorts` of the cluster are not redirected.
+    public func variables(ownPorts: [UInt16]) -> KeyValuePairs<String, String> {
+        [
+            "ATOLL_ADAPTER_WORK": self.workFolder,
+            "ATOLL_OWN_PORTS": ownPorts.map(String.init).joined(separator: ","),
+        ]
+    }
+
+    /// Why the adapter could not attach.
+    public var notices: [String] {
+        let bytes = Files.tail(self.workFolder + "/notices", limit: Self.noticeBytesMax)
+        let lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline)
+        return Set(lines.map { Escape.terminal($0, max: 300) }).sorted()
+    }
+}

@@ -1,0 +1,86 @@
+"""How `atoll explore` finds and runs tests: two commands, files as units, several runners."""
+
+import shlex
+
+import pytest
+import test_explore
+from conftest import BINARY
+from test_explore import HANGING, LOST_RESPONSE, PYTEST
+from test_explore_verdicts import write_tests
+
+project = test_explore.project
+# One test retries an increment, and the other a plain assignment.
+SCRIPT = (
+    HANGING.partition("call PutItem")[0]
+    + """
+case $1 in 'adds $(touch x)') update='ADD n :n' ;; sets) update='SET n = :n' ;; *) exit 9 ;; esac
+body='{"TableName": "notes", "Key": {"pk": {"S": "a"}}, "UpdateExpression": "'$update'",
+  "ExpressionAttributeValues": {":n": {"N": "1"}}}'
+call UpdateItem "$body" || call UpdateItem "$body"
+"""
+)
+
+
+def test_two_commands_drive_any_runner(project):
+    (project.folder / "run.sh").write_text(SCRIPT)
+    (project.folder / "list").write_bytes(b"sets\r\n\r\nadds $(touch x)\r\n")
+    words = [*LOST_RESPONSE, "--list-tests", "echo noise >&2; cat list", "--", "sh", "run.sh", "{}"]
+    report = project.explore("--emit-test", *words, status=1)
+    [finding] = report["findings"]
+    assert (report["tests"], finding["tests"], report["notes"]) == (2, ["adds $(touch x)"], [])
+    project.explore("--replay", finding["replay"], status=1)
+    project.explore("--test", "sets", *words, status=0)
+
+    [regression] = project.folder.glob("test_atoll_*.sh")
+    path = f"{BINARY.parent}:{project.environment['PATH']}"
+    assert "of 1 test" in project.run("sh", regression, status=1, PATH=path)[0]
+    assert not (project.folder / "x").exists()
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ("--list-tests 'echo a; exit 3' -- true", "--list-tests failed"),
+        ("--list-tests 'echo a' --test b -- true", "the command has no test b"),
+        ("--list-tests 'echo a' -- sh -c 'echo {}'", "$ATOLL_TEST"),
+        ("--adapter cobol -- true", "node, go, java, ruby, none"),
+        ("--whole-command --unit file -- true", "--whole-command excludes --unit"),
+    ],
+)
+def test_a_mistake_is_explained(project, words, message):
+    process = project.start(BINARY, "explore", *shlex.split(words))
+    assert message in process.communicate(timeout=300)[1]
+    assert process.returncode > 1
+
+
+DEPENDENT = """
+def test_a(): shop.save(table)
+def test_b():
+    assert table.scan(ConsistentRead=True)["Count"] == 2
+    shop.add(table, "n")
+"""
+
+
+def test_a_file_is_the_unit_for_tests_that_depend_on_each_other(project):
+    write_tests(project, DEPENDENT)
+    report = project.explore(*LOST_RESPONSE, "--unit", "file", "--", *PYTEST, status=1)
+    assert [(one["test"], one["function"]) for one in report["findings"]] == [
+        ("test_shop.py", "add")
+    ]
+
+
+def test_every_runner_of_a_command_is_explored(project):
+    write_tests(project, "def test_a(): shop.save(table)\n")
+    text = (project.folder / "test_shop.py").read_text()
+    second = text.replace('"shop"', '"other"').replace("save(table)", 'add(table, "n")')
+    (project.folder / "test_second.py").write_text(second)
+    script = f"{shlex.join(PYTEST)} test_shop.py && {shlex.join(PYTEST)} test_second.py"
+    report = project.explore(*LOST_RESPONSE, "--", "sh", "-c", script, status=1)
+    assert (report["tests"], report["findings"][0]["test"]) == (2, "test_second.py::test_a")
+
+
+def test_requests_after_the_last_runner_prevent_a_pass(project):
+    write_tests(project, "def test_a(): shop.save(table)\n")
+    script = f"{shlex.join(PYTEST)} && sh hang.sh"
+    report = project.explore(*LOST_RESPONSE, "--", "sh", "-c", script, status=2)
+    assert (report["trials"], report["coverage"]["testsLeft"]) == (1, 1)
