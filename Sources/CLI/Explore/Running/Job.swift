@@ -19,18 +19,7 @@ import Topology
         var grace: UInt64 = 0
     }
 
-    /// A paused test, with the state from which each of its forks starts.
-    private struct Checkpoint {
-        var test: String
-        var recorder: RequestRecorder
-        var tables: ClusterTables.Snapshot
-        /// The fork without faults that has shown whether forking works.
-        var firstFork: Run?
-    }
-
     static let runnersMax = 1_000
-    /// A shorter test runs again faster than a process with boto3 forks.
-    private static let forkCost: UInt64 = 100_000_000
 
     /// The regions of `pytest --atoll`, without latency because trials hold replication back.
     private static let topology = """
@@ -46,15 +35,15 @@ import Topology
 
         """
 
-    private let options: ExploreOptions
-    private let loop: EventLoop
+    let options: ExploreOptions
+    let loop: EventLoop
     private let temporary: TemporaryCluster
-    private let tables: ClusterTables
+    let tables: ClusterTables
     private let proxy = ProxyServer()
-    private let runner: any TestRunner
+    let runner: any TestRunner
     let adapter: InstalledAdapter?
     /// The tests of the runner that takes orders.
-    private var list: TestList?
+    private(set) var list: TestList?
     var hasSeveralRunners = false
     private var interceptor: Interceptor?
     /// Whether the next run needs a new process, because this one's state is in doubt.
@@ -62,9 +51,9 @@ import Topology
     private var isInterrupted = false
     /// The tables that existed before the first test, which every run starts with.
     private var initialTables: ClusterTables.Snapshot = [:]
-    private var checkpoint: Checkpoint?
+    var checkpoint: Checkpoint?
     /// Whether a test's forks behave like its first run; absent until that has been tried.
-    private var canFork: [String?: Bool] = [:]
+    var canFork: [String?: Bool] = [:]
     private var keepsSession = true
     /// The tests that pass only once in a process.
     private var singleUseTests: Set<String> = []
@@ -206,7 +195,7 @@ import Topology
         return try await self.wait(for: self.begin(test, settings), timeout)
     }
 
-    private func begin(
+    func begin(
         _ test: String,
         _ settings: Interceptor.Settings,
         pausingAt level: Int? = nil
@@ -239,7 +228,7 @@ import Topology
         !self.hasSeveralRunners || self.list?.tests.contains(test) == true
     }
 
-    private func wait(for interceptor: Interceptor, _ timeout: Timeout) async throws(ClusterError)
+    func wait(for interceptor: Interceptor, _ timeout: Timeout) async throws(ClusterError)
         -> Run
     {
         let start = self.loop.now
@@ -247,70 +236,6 @@ import Topology
         var run = try await self.finish(interceptor, event, since: start)
         run.isSlow = run.nanoseconds > timeout.usual
         return run
-    }
-
-    // MARK: Forks
-
-    func stopForking(_ test: String?) { self.canFork[test] = false }
-
-    /// Brings a test to its checkpoint unless it is there; returns false if it is not to be forked.
-    private func pause(_ test: String, like baseline: Run, level: Int?) async throws(ClusterError)
-        -> Bool
-    {
-        guard self.options.forks, self.list?.runner == TestList.pytest,
-            !self.options.runner.runsFiles, self.canFork[test] != false, !self.needsRestart,
-            baseline.nanoseconds > Self.forkCost, baseline.isUndoable(from: level)
-        else { return false }
-        if self.checkpoint?.test == test { return true }
-        let settings = Interceptor.Settings(like: baseline, level: level)
-        let timeout = Timeout(usual: 5_000_000_000 + 3 * baseline.nanoseconds)
-        let interceptor = try await self.begin(test, settings, pausingAt: level)
-        let event = await self.runner.nextEvent(timeout: timeout.usual)
-        guard case .paused = event else {
-            _ = try await self.finish(interceptor, event, since: self.loop.now)
-            self.stopForking(test)
-            return false
-        }
-        self.checkpoint = Checkpoint(
-            test: test,
-            recorder: interceptor.recorder,
-            tables: try await self.tables.snapshot()
-        )
-        if self.canFork[test] == nil {
-            let isEarly = !interceptor.recorder.run.exchanges.contains { $0.isOfProgram(at: level) }
-            let trial = try await self.fork(settings, timeout)
-            self.canFork[test] =
-                isEarly && trial?.outcome == .passed
-                && trial?.nanoseconds ?? 0 < baseline.nanoseconds / 2
-            self.checkpoint?.firstFork = trial
-        }
-        return self.canFork[test] == true
-    }
-
-    /// Returns nil if an earlier fork has deleted a table.
-    private func fork(_ settings: Interceptor.Settings, _ timeout: Timeout)
-        async throws(ClusterError) -> Run?
-    {
-        guard let checkpoint = self.checkpoint, try await self.tables.reset(to: checkpoint.tables)
-        else { return nil }
-        try self.runner.send(.init(forks: true))
-        var run = try await self.wait(
-            for: self.intercept(settings, from: checkpoint.recorder),
-            timeout
-        )
-        run.isFork = true
-        return run
-    }
-
-    /// Lets a paused test run to its end, so that it tears its fixtures down.
-    private func resumePausedTest() async throws(ClusterError) {
-        guard let checkpoint = self.checkpoint.take() else { return }
-        try await self.tables.reset(to: checkpoint.tables)
-        try self.runner.send(.init())
-        _ = try await self.wait(
-            for: self.intercept(.init(), from: checkpoint.recorder),
-            self.options.baselineTimeout
-        )
     }
 
     // MARK: The process
@@ -333,7 +258,7 @@ import Topology
         return interceptor
     }
 
-    private func intercept(
+    func intercept(
         _ settings: Interceptor.Settings,
         from recorder: RequestRecorder = .init()
     ) -> Interceptor {
@@ -355,7 +280,7 @@ import Topology
         return interceptor
     }
 
-    private func finish(_ interceptor: Interceptor, _ event: RunnerEvent, since start: UInt64)
+    func finish(_ interceptor: Interceptor, _ event: RunnerEvent, since start: UInt64)
         async throws(ClusterError) -> Run
     {
         let nanoseconds = self.loop.now - start
@@ -402,16 +327,5 @@ import Topology
         }
         await self.interceptor?.enter(phase)
         return ProxyResponse([])
-    }
-}
-
-extension Run {
-    /// Whether restoring items undoes all that the test does from the program's first request on.
-    fileprivate func isUndoable(from level: Int?) -> Bool {
-        guard level != nil, !self.hasTriggers, !self.isTruncated, !self.isScheduled,
-            let first = self.exchanges.firstIndex(where: { $0.isOfProgram(at: level) })
-        else { return false }
-        return self.lastTableChange <= first && self.exchanges[first].invocation != nil
-            && !self.exchanges.contains { $0.id.operation == "GetRecords" }
     }
 }

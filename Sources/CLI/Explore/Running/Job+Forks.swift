@@ -1,0 +1,90 @@
+import CommandKit
+import EventLoop
+
+/// Lets the trials of a pytest test share its setup, by running each in a copy of the process.
+extension Job {
+    /// A paused test, with the state from which each of its forks starts.
+    struct Checkpoint {
+        var test: String
+        var recorder: RequestRecorder
+        var tables: ClusterTables.Snapshot
+        /// The fork without faults that has shown whether forking works.
+        var firstFork: Run?
+    }
+
+    /// A shorter test runs again faster than a process with boto3 forks.
+    private static let forkCost: UInt64 = 100_000_000
+
+    func stopForking(_ test: String?) { self.canFork[test] = false }
+
+    /// Brings a test to its checkpoint unless it is there; returns false if it is not to be forked.
+    func pause(_ test: String, like baseline: Run, level: Int?) async throws(ClusterError)
+        -> Bool
+    {
+        guard self.options.forks, self.list?.runner == TestList.pytest,
+            !self.options.runner.runsFiles, self.canFork[test] != false, !self.needsRestart,
+            baseline.nanoseconds > Self.forkCost, baseline.isUndoable(from: level)
+        else { return false }
+        if self.checkpoint?.test == test { return true }
+        let settings = Interceptor.Settings(like: baseline, level: level)
+        let timeout = Timeout(usual: 5_000_000_000 + 3 * baseline.nanoseconds)
+        let interceptor = try await self.begin(test, settings, pausingAt: level)
+        let event = await self.runner.nextEvent(timeout: timeout.usual)
+        guard case .paused = event else {
+            _ = try await self.finish(interceptor, event, since: self.loop.now)
+            self.stopForking(test)
+            return false
+        }
+        self.checkpoint = Checkpoint(
+            test: test,
+            recorder: interceptor.recorder,
+            tables: try await self.tables.snapshot()
+        )
+        if self.canFork[test] == nil {
+            let isEarly = !interceptor.recorder.run.exchanges.contains { $0.isOfProgram(at: level) }
+            let trial = try await self.fork(settings, timeout)
+            self.canFork[test] =
+                isEarly && trial?.outcome == .passed
+                && trial?.nanoseconds ?? 0 < baseline.nanoseconds / 2
+            self.checkpoint?.firstFork = trial
+        }
+        return self.canFork[test] == true
+    }
+
+    /// Returns nil if an earlier fork has deleted a table.
+    func fork(_ settings: Interceptor.Settings, _ timeout: Timeout)
+        async throws(ClusterError) -> Run?
+    {
+        guard let checkpoint = self.checkpoint, try await self.tables.reset(to: checkpoint.tables)
+        else { return nil }
+        try self.runner.send(.init(forks: true))
+        var run = try await self.wait(
+            for: self.intercept(settings, from: checkpoint.recorder),
+            timeout
+        )
+        run.isFork = true
+        return run
+    }
+
+    /// Lets a paused test run to its end, so that it tears its fixtures down.
+    func resumePausedTest() async throws(ClusterError) {
+        guard let checkpoint = self.checkpoint.take() else { return }
+        try await self.tables.reset(to: checkpoint.tables)
+        try self.runner.send(.init())
+        _ = try await self.wait(
+            for: self.intercept(.init(), from: checkpoint.recorder),
+            self.options.baselineTimeout
+        )
+    }
+}
+
+extension Run {
+    /// Whether restoring items undoes all that the test does from the program's first request on.
+    fileprivate func isUndoable(from level: Int?) -> Bool {
+        guard level != nil, !self.hasTriggers, !self.isTruncated, !self.isScheduled,
+            let first = self.exchanges.firstIndex(where: { $0.isOfProgram(at: level) })
+        else { return false }
+        return self.lastTableChange <= first && self.exchanges[first].invocation != nil
+            && !self.exchanges.contains { $0.id.operation == "GetRecords" }
+    }
+}
