@@ -1,0 +1,28 @@
+// Counts requests in flight, so that those of one trial do not arrive during the next.
+"use strict";
+
+const { setTimeout: sleep } = require("node:timers/promises");
+
+const POLL_MILLISECONDS = 3;
+const POLLS_MAX = 1000;
+let count = 0;
+let hasChanged = false;
+
+/** @returns {() => void} A function to call when the request has ended. */
+function beginRequest() {
+  count += 1;
+  return () => {
+    count -= 1;
+    hasChanged = true;
+  };
+}
+
+/** Waits for requests that the test has left behind, such as those of a rejected Promise.all. */
+async function drain() {
+  for (let poll = 0; poll < POLLS_MAX && (count > 0 || hasChanged); poll++) {
+    hasChanged = false;
+    await sleep(POLL_MILLISECONDS);
+  }
+}
+
+module.exports = { beginRequest, drain };
