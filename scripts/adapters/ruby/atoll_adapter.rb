@@ -27,8 +27,11 @@ module AtollAdapter
 
       HttpHooks.install
       SdkHooks.install
-      return unless EXPLORE_URL.match?(%r{\Ahttp://[^/]+/.})
+      hook_runners if EXPLORE_URL.match?(%r{\Ahttp://[^/]+/.})
+    end
 
+    # @return [void]
+    def hook_runners
       RspecHooks.install
       Patches.on_load('Minitest::Test', :run) do
         next if defined?(RSpec::Core)

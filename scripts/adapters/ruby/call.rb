@@ -16,9 +16,9 @@ module AtollAdapter
       @report = { end: 'unknown', value: '' }
     end
 
-    # @return [Array<String>]
+    # @return [Array<String>] the IDs in the arguments at the time of the first request
     def argument_ids
-      PossibleIds.in(@arguments)
+      @argument_ids ||= PossibleIds.in(@arguments)
     end
 
     # @param data [Object] a response that the program is about to receive
@@ -43,7 +43,14 @@ module AtollAdapter
 
     # An iterator or the body of an Enumerator passes its results to a block.
     def yields?(event)
-      event.event == :b_return || event.binding&.eval('defined?(yield)')
+      return true if event.event == :b_return
+
+      # A method from define_method can receive a block only as a parameter.
+      _, name = event.parameters.assoc(:block)
+      return false unless (scope = event.binding)
+
+      is_local = scope.local_variables.include?(name) && CallStack::LOCAL_NAME.match?(name)
+      is_local ? scope.local_variable_get(name) : scope.eval('defined?(yield)')
     end
   end
 end

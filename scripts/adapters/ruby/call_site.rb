@@ -35,7 +35,12 @@ module AtollAdapter
     def frames
       @frames ||= @locations.select { |location| level_of(location) == @level }
                             .chunk { |location| [location.path, location.lineno] }
-                            .map { |_, same_line| same_line.last }.first(FRAMES_MAX)
+                            .map { |_, same_line| same_line.last }.then { |all| shorten(all) }
+    end
+
+    # The outermost frame stays, because it names the call.
+    def shorten(all)
+      all.size > FRAMES_MAX ? [*all.first(FRAMES_MAX - 1), all.last] : all
     end
 
     def describe(frame)

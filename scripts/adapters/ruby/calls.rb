@@ -41,14 +41,9 @@ module AtollAdapter
       # @param call [Call] a call that is sending a request
       # @return [Hash] its members of the call site
       def register(call)
-        @lock.synchronize do
-          return { call: call.number } if call.number
-          return {} if @calls.size == CALLS_MAX
-
-          call.number = @calls.size
-          @calls << call
-          { call: call.number, arguments: call.argument_ids }
-        end
+        @lock.synchronize { call.number ||= @calls.push(call).size - 1 if @calls.size < CALLS_MAX }
+        # Every request has the arguments, since the explorer skips some, such as CreateTable.
+        call.number ? { call: call.number, arguments: call.argument_ids } : {}
       end
 
       # @return [Array<Hash>] how each numbered call has ended

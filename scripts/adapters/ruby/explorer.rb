@@ -32,13 +32,6 @@ module AtollAdapter
         order = JSON.parse(post(message))
         order['test'] if order.is_a?(Hash)
       end
-
-      # @return [void]
-      def exit_if_gone
-        CONNECT.call(HOST, PORT).close
-      rescue SystemCallError
-        exit!(1)
-      end
     end
   end
 end
