@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.BaseStream;
 
-/** One entry from a test into the program. {@code ProgramCall} in Swift reads its report. */
+/** One entry from a test into the program. ProgramCall in Swift reads its report. */
 final class Call {
   private static final Pattern RESPONSE =
       Pattern.compile("\\.dynamodb(v2)?\\.(model|document)\\.\\w*(Response|Result|Outcome)$");

@@ -6,7 +6,7 @@ import java.lang.invoke.MethodType;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Connects patched methods to their hooks. Only the code of a {@link Wrapper} calls it. */
+/** Connects patched methods to their hooks. Only the code of a Wrapper calls it. */
 public final class Dispatcher {
   private static final List<Hook> HOOKS = new CopyOnWriteArrayList<>();
 

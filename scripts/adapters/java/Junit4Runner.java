@@ -55,7 +55,7 @@ final class Junit4Runner {
     }
   }
 
-  /** Replaces {@code execute(Class, Notifier, Filter)}, and reports the tests as skipped. */
+  /** Replaces execute(Class, Notifier, Filter), and reports the tests as skipped. */
   private Object collectFromSurefire(Invocation invocation) throws Throwable {
     Object[] arguments = invocation.arguments;
     if (arguments.length != 3 || arguments[2] instanceof String[]) {
@@ -75,7 +75,7 @@ final class Junit4Runner {
     return null;
   }
 
-  /** Replaces {@code run(Runner)}, which the other overloads call. */
+  /** Replaces run(Runner), which the other overloads call. */
   private Object replaceCore(Invocation invocation) throws Throwable {
     if (!Mirror.load(invocation.loader, RUNNER + "Runner").isInstance(invocation.arguments[0])) {
       return invocation.proceed();

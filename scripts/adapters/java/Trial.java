@@ -57,6 +57,15 @@ final class Trial {
     }
   }
 
+  /** Interrupts the threads that the test has left in the user's code, such as heartbeats. */
+  void interruptThreads() {
+    Thread.getAllStackTraces().forEach((thread, stack) -> {
+      if (thread.getContextClassLoader() == loader && userFrames(stack).findAny().isPresent()) {
+        thread.interrupt();
+      }
+    });
+  }
+
   synchronized void pass() {
     hasPassed = true;
   }
@@ -90,19 +99,19 @@ final class Trial {
   /** An error without the user's frames comes from one of the SDK's threads. */
   private boolean isRaisedByProgram(Throwable error) {
     return !(error instanceof AssertionError)
-        && userFrames(error)
+        && userFrames(error.getStackTrace())
             .findFirst()
             .map(frame -> UserClass.find(loader, frame.getClassName()).level == UserClass.PROGRAM)
             .orElse(true);
   }
 
-  private Stream<StackTraceElement> userFrames(Throwable error) {
-    return Arrays.stream(error.getStackTrace())
+  private Stream<StackTraceElement> userFrames(StackTraceElement[] stack) {
+    return Arrays.stream(stack)
         .filter(frame -> UserClass.find(loader, frame.getClassName()) != null);
   }
 
   private String trace(Throwable error) {
-    return userFrames(error)
+    return userFrames(error.getStackTrace())
         .filter(frame -> frame.getLineNumber() > 0)
         .map(frame -> "\n  at " + frame.toString().replace(ClassPatcher.PREFIX, ""))
         .collect(Collectors.joining("", summary(error), ""));

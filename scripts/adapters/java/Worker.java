@@ -130,7 +130,9 @@ final class Worker<T> {
       System.setProperties(properties);
       Thread.interrupted();
     }
-    return trial.result();
+    Map<String, Object> result = trial.result();
+    trial.interruptThreads();
+    return result;
   }
 
   /** Returns the test that the response names, or null. Ends the JVM if the explorer is gone. */
