@@ -21,6 +21,8 @@ const { PROGRAM, TEST, runningFrames, stackKey } = require("./frames.cjs");
 
 const FRAMES_MAX = 60;
 const CALLERS_MAX = 12;
+// Capturing stacks is slow. After this many without a request, tracking pauses until the next one.
+const CAPTURES_MAX = 20000;
 const EMPTY = { frames: [] };
 
 /** @type {WeakMap<object, Context>} */
@@ -33,15 +35,23 @@ let calls;
 let entry;
 let stopPromiseHook;
 let isWholeCommand = true;
+let captureCount = 0;
 
 const resourceHook = createHook({
   init(_id, type, _trigger, resource) {
     // A request to the program's HTTP server is not part of the call that started the server.
-    if (type !== "PROMISE" && type !== "HTTPINCOMINGMESSAGE") contexts.set(resource, current());
+    if (type === "PROMISE" || type === "HTTPINCOMINGMESSAGE") return;
+    if (!isPaused()) contexts.set(resource, current());
   },
 });
 
+function isPaused() {
+  const isSealed = (override ?? contexts.get(executionAsyncResource()))?.isSealed;
+  return captureCount > CAPTURES_MAX && !isSealed;
+}
+
 function onPromise(promise, awaited) {
+  if (isPaused()) return;
   const context = current();
   contexts.set(promise, context);
   const call = !context.call && !context.isSealed && contexts.get(awaited)?.call;
@@ -61,6 +71,7 @@ function trackWholeCommand() {
 /** @param {import("./calls.cjs").Calls} testCalls Receives the calls until `stopTracking`. */
 function trackTest(testCalls) {
   calls = testCalls;
+  captureCount = 0;
   enableHooks();
 }
 
@@ -95,8 +106,10 @@ const isOfProgram = (frame) => frame?.level === PROGRAM;
 /** @returns {Context} */
 function current() {
   const parent = override ?? contexts.get(executionAsyncResource()) ?? EMPTY;
+  if (parent.isSealed) return parent;
+  captureCount += 1;
   // A source map library may create promises of its own.
-  const running = parent.isSealed ? [] : sealed(EMPTY, runningFrames);
+  const running = sealed(EMPTY, runningFrames);
   if (running.length === 0) return parent;
 
   const frames = [...running, ...callersOf(running.at(-1), parent.frames)].slice(0, FRAMES_MAX);
@@ -148,6 +161,7 @@ function startsOver(running) {
  */
 function callSiteHeader({ frames, call } = current()) {
   trackWholeCommand();
+  captureCount = 0;
   if (frames.length === 0) return {};
   // A test's spy can sit between the program and the SDK.
   const level = Math.min(...frames.map((frame) => frame.level));

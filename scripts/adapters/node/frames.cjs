@@ -66,13 +66,21 @@ function captureSites() {
 }
 
 /** Each runner and loader applies its source maps in `prepareStackTrace`. */
+function mappedStack(site) {
+  try {
+    const stack = Error.prepareStackTrace(new Error(), [site]);
+    return STACK_LINE.test(stack.split("\n")[1]) ? stack : undefined;
+  } catch {
+    // There may be no such hook, and Vitest's throws for the wrapper around a module.
+    return undefined;
+  }
+}
+
 function sourceFrame(site) {
   const position = `${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`;
   if (!frames.has(position)) {
-    const mapped = Error.prepareStackTrace?.(new Error(), [site]);
-    const isMapped = typeof mapped === "string" && STACK_LINE.test(mapped.split("\n")[1]);
-    const frame = parseFrame(isMapped ? mapped : ` at ${position}`);
-    const name = site.getFunctionName()?.split(".").pop() || "<anonymous>";
+    const frame = parseFrame(mappedStack(site) ?? ` at ${position}`);
+    const name = /[^.<>]+$/.exec(site.getFunctionName() ?? "")?.[0] ?? "<anonymous>";
     frames.set(position, frame && { ...frame, name });
   }
   return frames.get(position);

@@ -5,24 +5,27 @@ const { setTimeout: sleep } = require("node:timers/promises");
 
 const POLL_MILLISECONDS = 3;
 const POLLS_MAX = 1000;
-let count = 0;
+const requests = new Set();
 let hasChanged = false;
 
 /** @returns {() => void} A function to call when the request has ended. */
 function beginRequest() {
-  count += 1;
+  const request = {};
+  requests.add(request);
   return () => {
-    count -= 1;
+    requests.delete(request);
     hasChanged = true;
   };
 }
 
 /** Waits for requests that the test has left behind, such as those of a rejected Promise.all. */
 async function drain() {
-  for (let poll = 0; poll < POLLS_MAX && (count > 0 || hasChanged); poll++) {
+  for (let poll = 0; poll < POLLS_MAX && (requests.size > 0 || hasChanged); poll++) {
     hasChanged = false;
     await sleep(POLL_MILLISECONDS);
   }
+  // A request that never ends must not delay every later trial.
+  requests.clear();
 }
 
 module.exports = { beginRequest, drain };

@@ -81,8 +81,11 @@ function hookEnvironment(environment, run) {
       case "test_fn_start":
         return event.test.errors.length === 0 && run.beginBody();
       case "test_fn_success":
-      case "test_fn_failure":
         return run.endBody();
+      case "test_fn_failure":
+      case "hook_failure":
+        run.endBody();
+        return run.fail(event.error);
       case "test_skip":
         return run.skip();
       case "test_done":

@@ -111,9 +111,13 @@ async function runTrial(runner, run) {
 
   // Without a timeout, Node.js would exit with status 0 if the test waits for nothing.
   const onIdle = () => runner.uncaught(new Error("the test never finished"));
-  process.on("beforeExit", onIdle);
+  // Some versions of Mocha ignore the rejection in `call().then(done)`, and rely on the timeout.
+  const onRejection = (error) => {
+    if (run.isInBody && runner.test.async && run.calls.haveRaised(error)) runner.uncaught(error);
+  };
+  process.on("beforeExit", onIdle).on("unhandledRejection", onRejection);
   await new Promise((resolve) => runner.run(resolve));
-  process.off("beforeExit", onIdle);
+  process.off("beforeExit", onIdle).off("unhandledRejection", onRejection);
   runner.dispose();
 
   const onLateError = (error) => run.fail(error);

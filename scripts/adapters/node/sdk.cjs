@@ -61,7 +61,6 @@ function hookV3(prototype) {
       context.call?.watch(response);
       return response;
     };
-    // Without tracking, no resource carries the context, and the request has no call site.
     return sealed(context, () => proceed().then(watch).finally(beginRequest()));
   };
 }

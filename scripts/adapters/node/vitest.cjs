@@ -51,7 +51,13 @@ async function serve(vitest, files, runFiles, url) {
     mailbox.assign(job);
     await runFiles([file], false);
     const report = mailbox.reports()[0] ?? lostReport(file.moduleId);
-    for (const error of vitest.state.getUnhandledErrors()) console.error(error);
+    const errors = vitest.state.getUnhandledErrors();
+    for (const error of errors) console.error(error);
+    // These fail an ordinary run too, although Vitest attributes them to no test.
+    if (errors.length > 0 && !report.result.failure) {
+      const text = "Vitest caught an unhandled error";
+      report.result.failure = { message: text, text, isRaisedByProgram: true };
+    }
     return report;
   }
 
