@@ -1,0 +1,219 @@
+"""The Node.js adapter under Mocha, Jest and node:test. scripts/prepare.d/node installs them."""
+
+import http.server
+import json
+import os
+import shutil
+import subprocess
+import threading
+
+import pytest
+from conftest import BINARY, ROOT, end_with_parent
+
+CORPUS = ROOT / "Tests" / "SDK" / "adapters" / "node"
+TOOLS = ROOT / ".build" / "adapters" / "node"
+START = ROOT / "scripts" / "adapters" / "node" / "start.sh"
+SHOP, OUTCOMES = "test/shop.test.js", "cases/outcomes.test.js"
+RUNNERS = {"mocha": ["mocha"], "jest": ["jest"], "node:test": ["node", "--test"]}
+NAME_FLAGS = {"mocha": "--grep", "jest": "--testNamePattern", "node:test": "--test-name-pattern"}
+BUGS = {
+    "views": ("data-loss", "lost-response"),
+    "orders": ("wrong-result", "short-page"),
+    "profile": ("wrong-result", "stale-read"),
+    "seats": ("data-loss", "race"),
+    "payments": ("data-loss", "crash"),
+}
+
+
+class Project:
+    """A copy of the corpus, with the SDK installed."""
+
+    def __init__(self, folder):
+        self.folder = shutil.copytree(CORPUS, folder / "a project")
+        shutil.copytree(TOOLS / "node_modules", self.folder / "node_modules")
+        self.environment = {
+            **os.environ,
+            "ATOLL_DIR": str(folder),
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "NODE_PATH": f"{TOOLS}/usr/share/nodejs:{TOOLS}/usr/lib/nodejs",
+            "PATH": f"{TOOLS}/usr/bin:{os.environ['PATH']}",
+            "npm_config_update_notifier": "false",
+        }
+
+    def run(self, *command, **variables):
+        return subprocess.run(
+            command,
+            cwd=self.folder,
+            env={**self.environment, **variables},
+            capture_output=True,
+            text=True,
+            timeout=900,
+            preexec_fn=end_with_parent,
+        )
+
+    def explore(self, options, *command, **variables):
+        words = ["--json", "--timeout", "2m", "--scope", "single-region", *options.split()]
+        done = self.run(BINARY, "explore", *words, "--", *command, **variables)
+        assert done.stdout, done.stderr
+        return json.loads(done.stdout)
+
+
+class Recorder(http.server.HTTPServer):
+    """Orders each test once, and records the messages. Other requests get an empty object."""
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), RecorderHandler)
+        self.listing, self.test, self.results, self.sites = None, None, {}, {}
+
+    def receive(self, message):
+        if "phase" in message:
+            return {}
+        if "tests" in message:
+            self.listing = message
+        else:
+            self.results[self.test] = message
+        self.test = next((test for test in self.listing["tests"] if test not in self.results), None)
+        return {"test": self.test}
+
+    def run(self, project, *command):
+        url = f"http://127.0.0.1:{self.server_port}"
+        variables = {
+            "ATOLL_EXPLORE": f"{url}/runner",
+            "ATOLL_ADAPTER_WORK": str(project.folder),
+            "AWS_ENDPOINT_URL_DYNAMODB": url,
+            "AWS_ACCESS_KEY_ID": "test",
+            "AWS_SECRET_ACCESS_KEY": "test",
+            "AWS_REGION": "us-east-1",
+        }
+        done = project.run("sh", START, *command, **variables)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+class RecorderHandler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if site := self.headers["x-atoll-call-site"]:
+            self.server.sites.setdefault(self.server.test, []).append(json.loads(site))
+        response = self.server.receive(message) if self.path == "/runner" else {}
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(response).encode())
+
+    def log_message(self, *arguments):
+        pass
+
+
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path)
+
+
+@pytest.fixture
+def recorder():
+    with Recorder() as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield server
+        server.shutdown()
+
+
+def findings(report):
+    fields = ("class", "effect", "test", "file", "line")
+    return {tuple(finding[field] for field in fields) for finding in report["findings"]}
+
+
+def bug_site(file):
+    """Returns the file and the line that follows its `Bug:` comment."""
+    before = (CORPUS / file).read_text().partition("// Bug:")[0]
+    return file, before.count("\n") + 2
+
+
+def expected(name, test=None):
+    return (*BUGS[name], test or f"{SHOP}::shop > {name}", *bug_site(f"bug/{name}.js"))
+
+
+def test_finds_and_replays_the_bugs(project):
+    report = project.explore("", "npm", "test")
+    assert findings(report) == set(map(expected, BUGS))
+    replay = report["findings"][0]["replay"]
+    done = project.run(BINARY, "explore", "--json", "--timeout", "2m", "--replay", replay)
+    assert findings(json.loads(done.stdout)) == findings({"findings": report["findings"][:1]})
+
+
+def test_the_twins_pass(project):
+    report = project.explore("", "npm", "test", VARIANT="fixed")
+    assert (report["verdict"], report["tests"], report["findings"]) == ("PASS", 5, [])
+
+
+@pytest.mark.parametrize("runner", ["jest", "node:test"])
+def test_races_and_crashes_under_other_runners(project, runner):
+    command = [*RUNNERS[runner], f"{NAME_FLAGS[runner]}=seats|payments", SHOP]
+    report = project.explore("--effect race --effect crash", *command)
+    assert report["tests"] == 2
+    assert findings(report) == {expected("seats"), expected("payments")}
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_a_file_as_the_unit(project, runner):
+    report = project.explore("--unit file --effect short-page", *RUNNERS[runner], SHOP)
+    assert findings(report) == {expected("orders", SHOP)}
+
+
+def test_lines_are_those_of_the_typescript_source(project):
+    report = project.explore("--effect lost-response", "jest", "cases/typescript")
+    assert [finding[3:] for finding in findings(report)] == [bug_site("cases/likes.ts")]
+
+
+@pytest.mark.parametrize("runner", ["mocha", "node:test"])
+def test_es_modules(project, runner):
+    file = "cases/module.test.mjs"
+    report = project.explore("--effect lost-response", *RUNNERS[runner], file)
+    assert findings(report) == {expected("views", f"{file}::ES module > views")}
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_results_and_calls(project, recorder, runner):
+    # Mocha runs no tests at all if a file does not load.
+    broken = [] if runner == "mocha" else ["cases/broken.test.js"]
+    recorder.run(project, *RUNNERS[runner], OUTCOMES, *broken)
+    assert recorder.listing["brokenFiles"] == len(broken)
+    assert not any(result["isSkipped"] for result in recorder.results.values())
+    failures = {
+        test.partition("::")[2]: (failure := result.get("failure"))
+        and (failure["message"], failure["isRaisedByProgram"])
+        for test, result in recorder.results.items()
+    }
+    assert failures == {
+        "outcome > twin": None,
+        "outcome > twin #2": ("AssertionError: wrong", False),
+        "outcome > raises": ("RangeError: sold out", True),
+        "outcome of setup > never runs": ("AssertionError: no setup", False),
+        "outcome of teardown > passes": None,
+        "calls > in every style": None,
+    }
+    raised = recorder.results[f"{OUTCOMES}::outcome > raises"]["calls"]
+    assert raised == [{"end": "raised", "value": "RangeError"}]
+
+    test = f"{OUTCOMES}::calls > in every style"
+    assert [call["value"] for call in recorder.results[test]["calls"]] == [*"1234" * 3, "", ""]
+    clients = [0, 0, 0, 1] * 3 + [0, 0]
+    requests = sorted((site["call"], *site["client"]) for site in recorder.sites[test])
+    assert requests == sorted([*enumerate(clients)] * 2)
+
+
+def test_the_fallback_gives_its_cause_and_still_names_the_line(project):
+    command = ["node", "--test", "--test-timeout=600000", "cases/module.test.mjs"]
+    done = project.run(
+        BINARY, "explore", "--timeout", "2m", "--effect", "lost-response", "--", *command
+    )
+    assert "without --test-timeout" in done.stdout + done.stderr
+    assert "{}:{}".format(*bug_site("bug/views.js")) in done.stdout
+
+
+def test_exec_redirects_only_dynamodb_and_keeps_mocks(project, recorder):
+    port = str(recorder.server_port)
+    done = project.run(BINARY, "exec", "--", "node", "cases/endpoints.mjs", port)
+    assert done.returncode == 0, done.stderr
+    responses = json.loads(done.stdout)
+    assert responses["http"] == responses["https"] == {"TableNames": []}
+    assert responses["mock"] == {"TableNames": ["mock"]}
+    assert responses["fetch"] != responses["other"] == {}
