@@ -8,7 +8,11 @@ import (
 	"strings"
 )
 
-var helperFolder = regexp.MustCompile(`(^|/)test(s|ing|utils?|helpers?)?/`)
+var (
+	helperFolder = regexp.MustCompile(`(^|/)test(s|ing|utils?|helpers?)?/`)
+	// An import of package testing is not enough, since programs call testing.Testing.
+	helperFunction = regexp.MustCompile(`(?m)^func .*\btesting\.(T|TB|M)\b`)
+)
 
 // A project is the user's own code in a build, as opposed to libraries.
 type project struct {
@@ -108,7 +112,7 @@ func instrumentProject(c command, mode mode, goroot string, overlay overlay) (pr
 			}
 			name = filepath.Join(folder, name)
 			isTest := strings.HasSuffix(name, "_test.go")
-			isOfTests := isTest || file.imports("testing") || helperFolder.MatchString(name)
+			isOfTests := isTest || helperFunction.Match(file.text) || helperFolder.MatchString(name)
 			result.sources[path] = source{name, isOfTests, file.forwarders()}
 			if mode == singleTests && isTest {
 				for _, function := range file.hookTests() {
