@@ -20,6 +20,9 @@ public final class Agent {
     }
     LibraryHooks hooks = new LibraryHooks();
     SdkHooks.install(hooks);
+    if (Environment.EXPLORER != null) {
+      Gradle.install(hooks);
+    }
     if (Environment.RUNS_TESTS) {
       Worker.install(hooks);
       PlatformRunner.install(hooks);

@@ -23,6 +23,7 @@ final class Environment {
           : URI.create(EXPLORER.getScheme() + "://" + EXPLORER.getAuthority());
   static final List<String> OWN_PORTS = Arrays.asList(get("ATOLL_OWN_PORTS").split(","));
   static final String ROOT = get("ATOLL_JAVA_ROOT");
+  static final String WORK = get("ATOLL_ADAPTER_WORK");
 
   private static final Set<String> NOTICES = ConcurrentHashMap.newKeySet();
 
@@ -33,7 +34,7 @@ final class Environment {
     if (!NOTICES.add(text)) {
       return;
     }
-    File file = new File(get("ATOLL_ADAPTER_WORK"), "notices");
+    File file = new File(WORK, "notices");
     try (OutputStream output = new FileOutputStream(file, true)) {
       output.write((text.replace('\n', ' ') + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException error) {

@@ -106,9 +106,7 @@ final class Worker<T> {
       }
       id = post(result);
     }
-    if (System.getProperty("org.gradle.test.worker") != null) {
-      throw new IllegalStateException("Atoll fails this task so that Gradle does not cache it");
-    }
+    Gradle.failIfCached();
   }
 
   private Map<String, Object> run(String id, BiConsumer<List<T>, Trial> runner) {

@@ -32,7 +32,7 @@ install_agent() (
     compile || exit
     cp "$build/jar" "$cached.$$" && sync "$cached.$$" && mv "$cached.$$" "$cached"
   fi
-  mv "$build/jar" "$agent"
+  cp "$sources/init.gradle" "$build" && mv "$build/init.gradle" "$work" && mv "$build/jar" "$agent"
 )
 
 if [ ! -e "$agent" ] && [ ! -e "$work/java.failed" ] && ! install_agent >"$work/java.log" 2>&1; then
