@@ -80,6 +80,7 @@ class Recorder(http.server.HTTPServer):
         variables = {
             "ATOLL_EXPLORE": f"{url}/runner",
             "ATOLL_ADAPTER_WORK": str(project.folder),
+            "ATOLL_OWN_PORTS": str(self.server_port),
             "AWS_ENDPOINT_URL_DYNAMODB": url,
             "AWS_ACCESS_KEY_ID": "test",
             "AWS_SECRET_ACCESS_KEY": "test",
@@ -198,6 +199,18 @@ def test_results_and_calls(project, recorder, runner):
     clients = [0, 0, 0, 1] * 3 + [0, 0]
     requests = sorted((site["call"], *site["client"]) for site in recorder.sites[test])
     assert requests == sorted([*enumerate(clients)] * 2)
+
+
+def test_the_endpoint_under_another_name_gets_call_sites(project, recorder):
+    options = {
+        "method": "POST",
+        "body": "{}",
+        "headers": {"X-Amz-Target": "DynamoDB_20120810.Scan"},
+    }
+    script = f'fetch("http://localhost:{recorder.server_port}", {json.dumps(options)});'
+    (project.folder / "scan.js").write_text(script)
+    recorder.run(project, "node", "scan.js")
+    assert [site["file"] for site in recorder.sites[None]] == ["scan.js"]
 
 
 def test_the_fallback_gives_its_cause_and_still_names_the_line(project):

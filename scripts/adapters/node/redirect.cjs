@@ -36,9 +36,11 @@ function trackServers() {
 }
 
 /** Tests provoke connection errors with ports such as 1 or 9, and start their own mock servers. */
-function isKept({ protocol, hostname, host, port }) {
+function isKept({ protocol, hostname, host, port }, endpoint) {
   const number = Number(port || DEFAULT_PORTS[protocol]);
   if (number < 80) return true;
+  // The endpoint under another name, such as localhost, needs the extra headers too.
+  if (number === Number(endpoint.port)) return false;
   const ports = [...clusterPorts, ...Array.from(servers, (server) => server.address()?.port)];
   return LOOPBACK.test(hostname || host || "localhost") && ports.includes(number);
 }
@@ -68,7 +70,7 @@ function redirectRequests(endpoint, extraHeaders) {
       const url = given === parameters[0] ? {} : urlToHttpOptions(new URL(parameters[0]));
       const options = { ...defaults, ...url, ...given };
       if (!isEndpoint(options, endpoint)) {
-        if (options.socketPath || isKept(options)) return request.apply(this, parameters);
+        if (options.socketPath || isKept(options, endpoint)) return request.apply(this, parameters);
         Object.assign(options, route);
       }
       const own = Array.isArray(given.headers) ? Object.fromEntries(given.headers) : given.headers;
@@ -84,7 +86,7 @@ function redirectFetch(endpoint, extraHeaders) {
 
   async function send(input, options) {
     const url = new URL(input.url ?? input);
-    if (!isEndpoint(url, endpoint) && isKept(url)) return fetch(input, options);
+    if (isKept(url, endpoint)) return fetch(input, options);
     const request = new Request(input, options);
     const headers = { ...Object.fromEntries(request.headers), ...extraHeaders() };
     const { method, signal } = request;
