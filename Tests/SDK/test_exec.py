@@ -74,6 +74,11 @@ def test_every_shipped_file_is_built_in(run, command, folder):
     assert [file.name for file in files if file.read_bytes() not in binary] == []
 
 
+def test_every_adapter_file_is_built_in():
+    files, binary = list(ROOT.glob("scripts/adapters/*/*")), BINARY.read_bytes()
+    assert files and [file for file in files if file.read_bytes() not in binary] == []
+
+
 def test_a_built_in_experiment_finds_its_topology(run):
     done = run(BINARY, "run", "raw-clocks", "--", "true", status=2)
     assert NO_REQUEST in done.stderr

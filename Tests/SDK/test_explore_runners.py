@@ -23,7 +23,7 @@ call UpdateItem "$body" || call UpdateItem "$body"
 
 def test_two_commands_drive_any_runner(project):
     (project.folder / "run.sh").write_text(SCRIPT)
-    (project.folder / "list").write_bytes(b"sets\r\n\r\nadds $(touch x)\r\n")
+    (project.folder / "list").write_bytes(b" sets \r\n\r\nadds $(touch x)\r\n")
     words = [*LOST_RESPONSE, "--list-tests", "echo noise >&2; cat list", "--", "sh", "run.sh", "{}"]
     report = project.explore("--emit-test", *words, status=1)
     [finding] = report["findings"]
@@ -84,3 +84,10 @@ def test_requests_after_the_last_runner_prevent_a_pass(project):
     script = f"{shlex.join(PYTEST)} && sh hang.sh"
     report = project.explore(*LOST_RESPONSE, "--", "sh", "-c", script, status=2)
     assert (report["trials"], report["coverage"]["testsLeft"]) == (1, 1)
+
+
+def test_requests_on_a_missing_table_are_no_pass(project):
+    read = """call GetItem '{"TableName": "absent", "Key": {"pk": {"S": "a"}}}' || true"""
+    script = HANGING.partition("call CreateTable")[0] + read
+    report = project.explore("--", "sh", "-c", script, status=2)
+    assert "Its tables must exist" in report["problem"]["hint"]

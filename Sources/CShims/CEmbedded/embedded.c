@@ -340,6 +340,273 @@ END
 BEGIN("experiments/clusters/raw-clocks.yaml")
 #embed "../../../scripts/experiments/clusters/raw-clocks.yaml"
 END
+BEGIN("adapters/go/driver_binaries.go")
+#embed "../../../scripts/adapters/go/driver_binaries.go"
+END
+BEGIN("adapters/go/driver_build.go")
+#embed "../../../scripts/adapters/go/driver_build.go"
+END
+BEGIN("adapters/go/driver_command.go")
+#embed "../../../scripts/adapters/go/driver_command.go"
+END
+BEGIN("adapters/go/driver_instrument.go")
+#embed "../../../scripts/adapters/go/driver_instrument.go"
+END
+BEGIN("adapters/go/driver_main.go")
+#embed "../../../scripts/adapters/go/driver_main.go"
+END
+BEGIN("adapters/go/driver_overlay.go")
+#embed "../../../scripts/adapters/go/driver_overlay.go"
+END
+BEGIN("adapters/go/driver_project.go")
+#embed "../../../scripts/adapters/go/driver_project.go"
+END
+BEGIN("adapters/go/driver_result.go")
+#embed "../../../scripts/adapters/go/driver_result.go"
+END
+BEGIN("adapters/go/driver_runner.go")
+#embed "../../../scripts/adapters/go/driver_runner.go"
+END
+BEGIN("adapters/go/driver_units.go")
+#embed "../../../scripts/adapters/go/driver_units.go"
+END
+BEGIN("adapters/go/go.sh")
+#embed "../../../scripts/adapters/go/go.sh"
+END
+BEGIN("adapters/go/http_redirect.go")
+#embed "../../../scripts/adapters/go/http_redirect.go"
+END
+BEGIN("adapters/go/probe_calls.go")
+#embed "../../../scripts/adapters/go/probe_calls.go"
+END
+BEGIN("adapters/go/probe_outline.go")
+#embed "../../../scripts/adapters/go/probe_outline.go"
+END
+BEGIN("adapters/go/probe_phases.go")
+#embed "../../../scripts/adapters/go/probe_phases.go"
+END
+BEGIN("adapters/go/probe_sites.go")
+#embed "../../../scripts/adapters/go/probe_sites.go"
+END
+BEGIN("adapters/go/probe_stack.go")
+#embed "../../../scripts/adapters/go/probe_stack.go"
+END
+BEGIN("adapters/go/start.sh")
+#embed "../../../scripts/adapters/go/start.sh"
+END
+BEGIN("adapters/java/Agent.java")
+#embed "../../../scripts/adapters/java/Agent.java"
+END
+BEGIN("adapters/java/Bytes.java")
+#embed "../../../scripts/adapters/java/Bytes.java"
+END
+BEGIN("adapters/java/Call.java")
+#embed "../../../scripts/adapters/java/Call.java"
+END
+BEGIN("adapters/java/CallSite.java")
+#embed "../../../scripts/adapters/java/CallSite.java"
+END
+BEGIN("adapters/java/Calls.java")
+#embed "../../../scripts/adapters/java/Calls.java"
+END
+BEGIN("adapters/java/ClassPatcher.java")
+#embed "../../../scripts/adapters/java/ClassPatcher.java"
+END
+BEGIN("adapters/java/ConstantPool.java")
+#embed "../../../scripts/adapters/java/ConstantPool.java"
+END
+BEGIN("adapters/java/Dispatcher.java")
+#embed "../../../scripts/adapters/java/Dispatcher.java"
+END
+BEGIN("adapters/java/Environment.java")
+#embed "../../../scripts/adapters/java/Environment.java"
+END
+BEGIN("adapters/java/Gradle.java")
+#embed "../../../scripts/adapters/java/Gradle.java"
+END
+BEGIN("adapters/java/Hook.java")
+#embed "../../../scripts/adapters/java/Hook.java"
+END
+BEGIN("adapters/java/Invocation.java")
+#embed "../../../scripts/adapters/java/Invocation.java"
+END
+BEGIN("adapters/java/Json.java")
+#embed "../../../scripts/adapters/java/Json.java"
+END
+BEGIN("adapters/java/Junit4Runner.java")
+#embed "../../../scripts/adapters/java/Junit4Runner.java"
+END
+BEGIN("adapters/java/LibraryHooks.java")
+#embed "../../../scripts/adapters/java/LibraryHooks.java"
+END
+BEGIN("adapters/java/Mirror.java")
+#embed "../../../scripts/adapters/java/Mirror.java"
+END
+BEGIN("adapters/java/Outline.java")
+#embed "../../../scripts/adapters/java/Outline.java"
+END
+BEGIN("adapters/java/PlatformRunner.java")
+#embed "../../../scripts/adapters/java/PlatformRunner.java"
+END
+BEGIN("adapters/java/Redirect.java")
+#embed "../../../scripts/adapters/java/Redirect.java"
+END
+BEGIN("adapters/java/SdkHooks.java")
+#embed "../../../scripts/adapters/java/SdkHooks.java"
+END
+BEGIN("adapters/java/SourceFiles.java")
+#embed "../../../scripts/adapters/java/SourceFiles.java"
+END
+BEGIN("adapters/java/Trial.java")
+#embed "../../../scripts/adapters/java/Trial.java"
+END
+BEGIN("adapters/java/TrialLoader.java")
+#embed "../../../scripts/adapters/java/TrialLoader.java"
+END
+BEGIN("adapters/java/UserClass.java")
+#embed "../../../scripts/adapters/java/UserClass.java"
+END
+BEGIN("adapters/java/Values.java")
+#embed "../../../scripts/adapters/java/Values.java"
+END
+BEGIN("adapters/java/Worker.java")
+#embed "../../../scripts/adapters/java/Worker.java"
+END
+BEGIN("adapters/java/Wrapper.java")
+#embed "../../../scripts/adapters/java/Wrapper.java"
+END
+BEGIN("adapters/java/init.gradle")
+#embed "../../../scripts/adapters/java/init.gradle"
+END
+BEGIN("adapters/java/start.sh")
+#embed "../../../scripts/adapters/java/start.sh"
+END
+BEGIN("adapters/node/attach.cjs")
+#embed "../../../scripts/adapters/node/attach.cjs"
+END
+BEGIN("adapters/node/calls.cjs")
+#embed "../../../scripts/adapters/node/calls.cjs"
+END
+BEGIN("adapters/node/channel.cjs")
+#embed "../../../scripts/adapters/node/channel.cjs"
+END
+BEGIN("adapters/node/context.cjs")
+#embed "../../../scripts/adapters/node/context.cjs"
+END
+BEGIN("adapters/node/file-run.cjs")
+#embed "../../../scripts/adapters/node/file-run.cjs"
+END
+BEGIN("adapters/node/frames.cjs")
+#embed "../../../scripts/adapters/node/frames.cjs"
+END
+BEGIN("adapters/node/in-flight.cjs")
+#embed "../../../scripts/adapters/node/in-flight.cjs"
+END
+BEGIN("adapters/node/jest.cjs")
+#embed "../../../scripts/adapters/node/jest.cjs"
+END
+BEGIN("adapters/node/mailbox.cjs")
+#embed "../../../scripts/adapters/node/mailbox.cjs"
+END
+BEGIN("adapters/node/mocha.cjs")
+#embed "../../../scripts/adapters/node/mocha.cjs"
+END
+BEGIN("adapters/node/node-test-worker.cjs")
+#embed "../../../scripts/adapters/node/node-test-worker.cjs"
+END
+BEGIN("adapters/node/node-test.cjs")
+#embed "../../../scripts/adapters/node/node-test.cjs"
+END
+BEGIN("adapters/node/notice.cjs")
+#embed "../../../scripts/adapters/node/notice.cjs"
+END
+BEGIN("adapters/node/preload.cjs")
+#embed "../../../scripts/adapters/node/preload.cjs"
+END
+BEGIN("adapters/node/redirect.cjs")
+#embed "../../../scripts/adapters/node/redirect.cjs"
+END
+BEGIN("adapters/node/sdk.cjs")
+#embed "../../../scripts/adapters/node/sdk.cjs"
+END
+BEGIN("adapters/node/session.cjs")
+#embed "../../../scripts/adapters/node/session.cjs"
+END
+BEGIN("adapters/node/start.sh")
+#embed "../../../scripts/adapters/node/start.sh"
+END
+BEGIN("adapters/node/values.cjs")
+#embed "../../../scripts/adapters/node/values.cjs"
+END
+BEGIN("adapters/node/vitest-reporter.mjs")
+#embed "../../../scripts/adapters/node/vitest-reporter.mjs"
+END
+BEGIN("adapters/node/vitest-worker.mjs")
+#embed "../../../scripts/adapters/node/vitest-worker.mjs"
+END
+BEGIN("adapters/node/vitest.cjs")
+#embed "../../../scripts/adapters/node/vitest.cjs"
+END
+BEGIN("adapters/ruby/atoll_adapter.rb")
+#embed "../../../scripts/adapters/ruby/atoll_adapter.rb"
+END
+BEGIN("adapters/ruby/call.rb")
+#embed "../../../scripts/adapters/ruby/call.rb"
+END
+BEGIN("adapters/ruby/call_site.rb")
+#embed "../../../scripts/adapters/ruby/call_site.rb"
+END
+BEGIN("adapters/ruby/call_stack.rb")
+#embed "../../../scripts/adapters/ruby/call_stack.rb"
+END
+BEGIN("adapters/ruby/calls.rb")
+#embed "../../../scripts/adapters/ruby/calls.rb"
+END
+BEGIN("adapters/ruby/explorer.rb")
+#embed "../../../scripts/adapters/ruby/explorer.rb"
+END
+BEGIN("adapters/ruby/fork.rb")
+#embed "../../../scripts/adapters/ruby/fork.rb"
+END
+BEGIN("adapters/ruby/http_hooks.rb")
+#embed "../../../scripts/adapters/ruby/http_hooks.rb"
+END
+BEGIN("adapters/ruby/outline.rb")
+#embed "../../../scripts/adapters/ruby/outline.rb"
+END
+BEGIN("adapters/ruby/patches.rb")
+#embed "../../../scripts/adapters/ruby/patches.rb"
+END
+BEGIN("adapters/ruby/possible_ids.rb")
+#embed "../../../scripts/adapters/ruby/possible_ids.rb"
+END
+BEGIN("adapters/ruby/redirect.rb")
+#embed "../../../scripts/adapters/ruby/redirect.rb"
+END
+BEGIN("adapters/ruby/remainder.rb")
+#embed "../../../scripts/adapters/ruby/remainder.rb"
+END
+BEGIN("adapters/ruby/rspec_hooks.rb")
+#embed "../../../scripts/adapters/ruby/rspec_hooks.rb"
+END
+BEGIN("adapters/ruby/rspec_trial.rb")
+#embed "../../../scripts/adapters/ruby/rspec_trial.rb"
+END
+BEGIN("adapters/ruby/rspec_worker.rb")
+#embed "../../../scripts/adapters/ruby/rspec_worker.rb"
+END
+BEGIN("adapters/ruby/sdk_hooks.rb")
+#embed "../../../scripts/adapters/ruby/sdk_hooks.rb"
+END
+BEGIN("adapters/ruby/sources.rb")
+#embed "../../../scripts/adapters/ruby/sources.rb"
+END
+BEGIN("adapters/ruby/start.sh")
+#embed "../../../scripts/adapters/ruby/start.sh"
+END
+BEGIN("adapters/ruby/text.rb")
+#embed "../../../scripts/adapters/ruby/text.rb"
+END
     {0, 0},
 };
 

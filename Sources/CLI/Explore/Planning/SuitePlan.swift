@@ -68,7 +68,9 @@ struct SuitePlan {
         } else if first.problem != nil {
             self.failedCount += 1
         }
-        guard !first.exchanges.isEmpty, first.outcome != .skipped else {
+        let usesTable = first.exchanges.contains { $0.error != "ResourceNotFoundException" }
+        guard usesTable || first.hasFailed && !first.exchanges.isEmpty, first.outcome != .skipped
+        else {
             if let test, first.problem == nil { self.idleTests.append(test) }
             return
         }
@@ -237,7 +239,8 @@ struct SuitePlan {
         }
         throw ClusterError(
             "the command sent no request on items to the cluster",
-            hint: "Its client must use AWS_ENDPOINT_URL_DYNAMODB, or a local port that you "
+            hint: "Its tables must exist. "
+                + "Its client must use AWS_ENDPOINT_URL_DYNAMODB, or a local port that you "
                 + "pass with --port."
         )
     }

@@ -31,7 +31,7 @@ struct CrashJudge {
         guard !once.isEmpty, !twice.isEmpty else { return nil }
         let isHarmless =
             self.leavesOnlyOrphans(once: once, twice: twice) || self.skipsSequenceNumber
-            || self.awaitsLease
+            || self.awaitsLease || self.repeatsAllWrites
         let kind: FindingClass =
             isHarmless
             ? .crashLeftover
@@ -79,6 +79,14 @@ struct CrashJudge {
             }
         }
         return isUnreferenced || twice.allSatisfy { $0.isGenerated || $0.kind == .extra }
+    }
+
+    /// Whether the call only puts and deletes, whatever it finds, so that a rerun completes it.
+    private var repeatsAllWrites: Bool {
+        self.script.usualRequests.isBlind
+            && self.script.usualRequests.flatMap(\.request.parts).allSatisfy {
+                !$0.kind.isWrite || $0.kind != .update && $0.condition == nil
+            }
     }
 
     /// Whether the crashed call has only drawn a number for the key of a new item.

@@ -161,6 +161,7 @@ import RequestFaults
             request.changes[index].before = await self.tables.item(key, name)
         }
         var body = self.record.pairing.translate(request.body)
+        if self.isAcrossRegions { body = body.withoutTableARNs }
         // The test itself sends another call's token too.
         if !self.script.rival.isSameCall { body["ClientRequestToken"] = nil }
         try await self.tables.call(
@@ -174,6 +175,25 @@ import RequestFaults
                 name
             )
         }
+    }
+}
+
+extension JSONValue {
+    /// The same write with plain table names, which are valid in any region.
+    fileprivate var withoutTableARNs: JSONValue {
+        var body = self
+        body["TableName"] = self["TableName"]?.string.map { .string(RequestSummary.tableName($0)) }
+        body["RequestItems"] = self["RequestItems"]?.members.map {
+            .object($0.map { .init(RequestSummary.tableName($0.name), $0.value) })
+        }
+        body["TransactItems"] = self["TransactItems"]?.array.map { actions in
+            .array(
+                actions.map {
+                    .object(($0.members ?? []).map { .init($0.name, $0.value.withoutTableARNs) })
+                }
+            )
+        }
+        return body
     }
 }
 

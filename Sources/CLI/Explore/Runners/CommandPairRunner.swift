@@ -45,10 +45,10 @@ import UserText
         else { return event }
         self.isReady = true
         let text = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}")
-        let lines = text.split(whereSeparator: \.isNewline).filter {
-            !$0.allSatisfy(\.isWhitespace)
+        let lines = text.split(whereSeparator: \.isNewline).compactMap { line -> Substring? in
+            line.lastIndex { !$0.isWhitespace }.map { line[...$0].drop(while: \.isWhitespace) }
         }
-        return .collected(TestList(runner: "--list-tests", tests: lines.map(String.init)))
+        return .collected(TestList(runner: "--list-tests", tests: lines.map { String($0) }))
     }
 
     func stop() async { await self.process.stop() }

@@ -160,6 +160,7 @@ import TemporaryClusters
     {
         let isUndoable = ["Describe", "List", "CreateTable"].contains(where: operation.hasPrefix)
         if !isUndoable { self.noteTableChange() }
+        if let site = request.site, site.arguments != nil { self.recorder.openingSite = site }
         guard let name else { return await self.forward(request) }
         if operation == "CreateTable" {
             self.run.createdTables.append((name.table, self.run.exchanges.count))

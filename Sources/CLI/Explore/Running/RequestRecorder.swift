@@ -23,6 +23,8 @@ struct RequestRecorder {
     var phase = Phase.call
     var tables: [ClusterTables.Name: Table] = [:]
     var streamTable: String?
+    /// The latest call that began with a request on a table, which carried its arguments.
+    var openingSite: CallSite?
     var imageBytes = 0
     /// The first attempts of the requests whose latest attempt got an injected error, by digest.
     var awaitedRetries: [UInt64: Int] = [:]
@@ -77,7 +79,7 @@ struct RequestRecorder {
         let tables = summary.parts.map { self.tables[.init(region: home, table: $0.table)] }
         let shapes = zip(summary.parts, tables).map { part, table in
             [
-                part.kind.rawValue, "t\(table?.number ?? -1)", part.index, part.update,
+                part.kind.rawValue, "t\(table?.number ?? -1)", part.index, part.update?.sortedTerms,
                 part.condition,
             ]
             .compactMap { $0 }.joined(separator: " ")
@@ -102,6 +104,9 @@ struct RequestRecorder {
         }
         exchange.isOfGlobalTable = tables.contains { $0?.isGlobal == true }
         exchange.isOfStrongTable = tables.contains { $0?.description.isStrong == true }
+        if let opening = self.openingSite.take(), opening.call == exchange.site?.call {
+            exchange.site?.arguments = opening.arguments
+        }
         if summary.isWrite { exchange.body = body }
         exchange.invocation = request.header("amz-sdk-invocation-id")
         (exchange.limit, exchange.hasToken) = (
@@ -149,6 +154,11 @@ extension Exchange {
             }
         }
     }
+}
+
+extension String {
+    /// The same for all orders of an expression's clauses, which a client may take from a map.
+    var sortedTerms: String { self.split { " ,;".contains($0) }.sorted().joined(separator: " ") }
 }
 
 extension JSONValue {

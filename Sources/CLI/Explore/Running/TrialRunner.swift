@@ -102,7 +102,10 @@ import EventLoop
             let alike = self.baseline.first.exchanges.map(\.id).filter {
                 $0.operation == id.operation && $0.occurrence == id.occurrence
             }
-            return alike.count == 1 ? alike[0] : id
+            let same =
+                alike.first { $0 == id }
+                ?? alike.first { $0.shape.sortedTerms == id.shape.sortedTerms }
+            return same ?? (alike.count == 1 ? alike[0] : id)
         }
         var trial = original
         for index in trial.injections.indices {
