@@ -310,6 +310,9 @@ import UserText
             run.isTruncated
             ? .missed(reason: SuitePlan.truncationReason) : isOnTarget ? .covered : strayed
         self.report.trials += 1
+        if run.outcome == .hung {
+            self.plan.schedule.stopRepeating(injection.effect, in: trial.test)
+        }
         if run.isFork { self.report.forkedTrials += 1 }
         guard var finding else {
             if trial.injections.count == 1 { self.cleanTrials.append(trial) }

@@ -32,6 +32,7 @@ struct Schedule {
     /// The tests by their cost, cheapest first.
     private var tests: [(name: String?, cost: UInt64, goals: Set<Goal>, left: [Candidate])] = []
     private var testsOfPath: [Path: Set<String?>] = [:]
+    private var hangs: [String?: Set<Effect>] = [:]
     /// Only a transaction can cause a conflict, so that effect waits until a test sends one.
     var allowsConflicts = false
 
@@ -62,6 +63,11 @@ struct Schedule {
                 self.states[candidate.goal]?.result = .missed(reason: reason)
             }
         }
+    }
+
+    /// Ends the repeats of an effect in a test that it has made hang, since each takes a timeout.
+    mutating func stopRepeating(_ effect: Effect, in test: String?) {
+        self.hangs[test, default: []].insert(effect)
     }
 
     mutating func markCovered(_ goals: [Goal]) {
@@ -106,6 +112,7 @@ struct Schedule {
     private func isWorthRepeating(_ candidate: Candidate) -> Bool {
         let tests = self.testsOfPath[Path(goal: candidate.goal, path: candidate.path)] ?? []
         return self.isCovered(candidate.goal)
+            && self.hangs[candidate.trial.test]?.contains(candidate.goal.effect) != true
             && (tests.count < candidate.repeatsMax
                 || candidate.repeatsMax > 1 && tests.contains(candidate.trial.test))
     }
