@@ -62,7 +62,7 @@ class Project:
 def project(tmp_path_factory):
     project = Project(tmp_path_factory.mktemp("go"))
     # With an empty cache on a busy machine, compiling the SDK could outlast --timeout.
-    done = project.run(BINARY, "exec", "--", "go", "test", "./programs/views")
+    done = project.run(BINARY, "exec", "--adapter=go", "--", "go", "test", "./programs/views")
     assert done.returncode == 0, done.stdout + done.stderr
     return project
 

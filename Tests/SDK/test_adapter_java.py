@@ -178,7 +178,9 @@ def test_exec_redirects_fixed_endpoints_but_not_a_mock(project):
     with socket.socket() as held:
         held.bind(("127.0.0.1", 0))
         urls = [f"{scheme}://127.0.0.1:{held.getsockname()[1]}" for scheme in ("http", "https")]
-        done = project.run(BINARY, "exec", "--", *JAVA, "support.Endpoints", *urls)
+        done = project.run(
+            BINARY, "exec", "--adapter=java", "--", *JAVA, "support.Endpoints", *urls
+        )
     assert done.stdout.split() == ["[real]"] * 6 + ["[mock]"] * 3
 
 

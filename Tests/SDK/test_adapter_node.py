@@ -222,9 +222,23 @@ def test_the_fallback_gives_its_cause_and_still_names_the_line(project):
     assert "{}:{}".format(*bug_site("bug/views.js")) in done.stdout
 
 
+def test_exec_keeps_other_local_servers_by_default(project, recorder):
+    options = json.dumps(
+        {
+            "method": "POST",
+            "body": "{}",
+            "headers": {"x-amz-target": "DynamoDB_20120810.ListTables"},
+        }
+    )
+    script = f"fetch('http://127.0.0.1:{recorder.server_port}', {options}).then(r => r.text())"
+    script += ".then(text => console.log(text, process.env['a.b']))"
+    done = project.run("env", "a.b=kept", BINARY, "exec", "--", "node", "-e", script)
+    assert done.stdout == "{} kept\n", done.stderr
+
+
 def test_exec_redirects_only_dynamodb_and_keeps_mocks(project, recorder):
     port = str(recorder.server_port)
-    done = project.run(BINARY, "exec", "--", "node", "cases/endpoints.mjs", port)
+    done = project.run(BINARY, "exec", "--adapter=node", "--", "node", "cases/endpoints.mjs", port)
     assert done.returncode == 0, done.stderr
     responses = json.loads(done.stdout)
     assert responses["http"] == responses["https"] == {"TableNames": []}

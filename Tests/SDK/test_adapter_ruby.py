@@ -85,7 +85,7 @@ def test_a_thread_makes_the_adapter_fall_back_and_still_name_the_line(explore):
 
 
 def test_exec_redirects_hard_coded_endpoints(tmp_path):
-    command = [BINARY, "exec", "--", "rspec", "spec/redirect_spec.rb"]
+    command = [BINARY, "exec", "--adapter=ruby", "--", "rspec", "spec/redirect_spec.rb"]
     assert "6 examples, 0 failures" in run(EDGE_CASES, *command, ATOLL_DIR=str(tmp_path)).stdout
 
 

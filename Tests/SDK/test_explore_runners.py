@@ -91,3 +91,9 @@ def test_requests_on_a_missing_table_are_no_pass(project):
     script = HANGING.partition("call CreateTable")[0] + read
     report = project.explore("--", "sh", "-c", script, status=2)
     assert "Its tables must exist" in report["problem"]["hint"]
+
+
+def test_a_test_that_exits_its_process_has_not_passed(project):
+    write_tests(project, "def test_a():\n    shop.save(table)\n    os._exit(0)\n")
+    report = project.explore(*LOST_RESPONSE, "--", *PYTEST, status=2)
+    assert "exited before the test ended" in report["problem"]["message"]

@@ -191,7 +191,11 @@ import UserText
         if !self.report.isPytest {
             self.bar.print("exploring \(count) one by one, through \(runner)")
         }
-        self.plan.hasUnlistedTests = found.rest?.exchanges.isEmpty == false
+        // A step that fails can hide further runners.
+        if let rest = found.rest, !rest.exchanges.isEmpty || rest.hasFailed && !self.report.isPytest
+        {
+            self.plan.unlistedStepCount += 1
+        }
         if let problem = found.rest?.problem {
             self.report.skip(
                 1,

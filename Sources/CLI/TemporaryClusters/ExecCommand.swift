@@ -28,6 +28,9 @@ import Topology
     /// The exit status that shells use for a missing command.
     private nonisolated static let notFound: Int32 = 127
 
+    /// The default ports of DynamoDB Local and LocalStack.
+    private static let emulatorPorts = "8000,4566"
+
     private let command: ParsedCommand
     private let console: Console
     private let loop: EventLoop
@@ -109,9 +112,12 @@ import Topology
         }
         let added =
             installed?.variables(ownPorts: temporary.ports + [port].compactMap { $0 }) ?? [:]
+        // Any other local port may be the user's own proxy, mock or second cluster.
+        let isLimited = installed != nil && !self.command.has("--adapter")
+        let limit: KeyValuePairs = isLimited ? ["ATOLL_LOCAL_PORTS": Self.emulatorPorts] : [:]
         let status = await self.runProgram(
             (installed?.launcher ?? []) + self.command.program,
-            with: variables.setting(["ATOLL_EXEC": "1"]).setting(added)
+            with: variables.setting(["ATOLL_EXEC": "1"]).setting(added).setting(limit)
         )
         for notice in installed?.notices ?? [] { self.console.error("warning: " + notice) }
         // A status above 128 means that a signal interrupted the command.

@@ -66,7 +66,8 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
                 return adapter
             }
         }
-        return self.allCases.first { $0.projectFiles.contains(where: Files.exists) }
+        // Projects in other languages often have a package.json for their tools.
+        return self.allCases.last { $0.projectFiles.contains(where: Files.exists) }
     }
 }
 
@@ -91,7 +92,13 @@ public struct InstalledAdapter: Sendable {
     }
 
     /// The words to put before a command.
-    public var launcher: [String] { ["/bin/sh", self.folder + "/start.sh"] }
+    ///
+    /// dash would drop variables such as `spring.profiles.active`, and `-p` skips `BASH_ENV`.
+    public var launcher: [String] {
+        (Files.exists("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"]) + [
+            self.folder + "/start.sh"
+        ]
+    }
 
     /// Requests to the `ownPorts` of the cluster are not redirected.
     public func variables(ownPorts: [UInt16]) -> KeyValuePairs<String, String> {

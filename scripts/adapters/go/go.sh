@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/usr/bin/env bash
 # Stands in for `go`. Only `test` and `run` go to the driver, since their binaries are temporary.
 set -eu
 

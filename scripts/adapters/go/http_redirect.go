@@ -18,6 +18,9 @@ var AtollOnRequest func(Header)
 var (
 	atollEndpoint = atollReadEndpoint()
 	atollOwnPorts = "," + os.Getenv("ATOLL_OWN_PORTS") + ","
+
+	// If set, the only loopback ports to redirect.
+	atollLocalPorts = os.Getenv("ATOLL_LOCAL_PORTS")
 )
 
 // atollTransport has no proxy or dialer that was meant for the original endpoint.
@@ -74,6 +77,10 @@ func atollIsOfCluster(address *url.URL) bool {
 
 // atollIsKept recognizes mock servers, and the low ports that provoke connection errors.
 func atollIsKept(address *url.URL) bool {
+	isListed := strings.Contains(","+atollLocalPorts+",", ","+address.Port()+",")
+	if atollLocalPorts != "" && atollIsLocal(address) && !isListed {
+		return true
+	}
 	port, err := strconv.Atoi(address.Port())
 	return err == nil && (port < 80 || atollIsLocal(address) && atollListensOn(port))
 }

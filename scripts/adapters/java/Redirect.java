@@ -19,6 +19,8 @@ final class Redirect {
       Pattern.compile("localhost|127\\.[0-9.]+|0\\.0\\.0\\.0|\\[::1]", Pattern.CASE_INSENSITIVE);
   // Tests provoke connection errors with ports such as 1 or 9, which no emulator uses.
   private static final int PORT_MIN = 80;
+  // If set, the only loopback ports to redirect.
+  private static final String LOCAL_PORTS = System.getenv("ATOLL_LOCAL_PORTS");
   // The columns of /proc/net/tcp.
   private static final int ADDRESS = 1;
   private static final int STATE = 3;
@@ -34,6 +36,10 @@ final class Redirect {
 
   static boolean applies(URI url) {
     int port = url.getPort();
+    boolean isListed = LOCAL_PORTS == null || ("," + LOCAL_PORTS + ",").contains("," + port + ",");
+    if (!isListed && LOOPBACK.matcher(url.getHost()).matches()) {
+      return false;
+    }
     if (port < 0) {
       return true;
     }

@@ -72,14 +72,14 @@ class FileRun {
     this.counts.skipped += 1;
   }
 
-  /** Records the first error, unless a teardown has tripped over what a fault left behind. */
+  /** Records the first error, but of a teardown only an assertion: faults can break cleanups. */
   fail(error) {
-    if (this.result.failure || this.isComplete()) return;
+    const isAssertion = /Assertion/.test(error?.name) || Boolean(error?.matcherResult);
+    if (this.result.failure || (this.isComplete() && !isAssertion)) return;
     const summary = error?.message ? `${error.name ?? "Error"}: ${error.message}` : error;
     const text = plainText(typeof summary === "string" ? summary : inspect(summary));
     const message = plainText(text.split("\n")[0], MESSAGE_LENGTH_MAX);
     const log = plainText(String(error?.stack ?? text));
-    const isAssertion = /Assertion/.test(error?.name) || Boolean(error?.matcherResult);
     // The stack of an SDK's error may have none of the user's frames.
     const isOfSDK = error?.$metadata !== undefined || error?.retryable !== undefined;
     const isOfProgram = this.calls.haveRaised(error) || parseFrame(log)?.level === PROGRAM;

@@ -12,6 +12,8 @@ const TARGET = /^DynamoDB(Streams)?_20120810\./;
 const LOOPBACK = /^(localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?)$/;
 const DEFAULT_PORTS = { "http:": 80, "https:": 443 };
 const clusterPorts = (process.env.ATOLL_OWN_PORTS ?? "").split(",").map(Number);
+/** If set, the only loopback ports to redirect. */
+const localPorts = process.env.ATOLL_LOCAL_PORTS?.split(",").map(Number);
 /** @type {Set<net.Server>} */
 const servers = new Set();
 
@@ -42,7 +44,8 @@ function isKept({ protocol, hostname, host, port }, endpoint) {
   // The endpoint under another name, such as localhost, needs the extra headers too.
   if (number === Number(endpoint.port)) return false;
   const ports = [...clusterPorts, ...Array.from(servers, (server) => server.address()?.port)];
-  return LOOPBACK.test(hostname || host || "localhost") && ports.includes(number);
+  const isOwn = ports.includes(number) || localPorts?.includes(number) === false;
+  return LOOPBACK.test(hostname || host || "localhost") && isOwn;
 }
 
 function isEndpoint({ hostname, host, port }, endpoint) {

@@ -10,6 +10,8 @@ module AtollAdapter
     LOOPBACK = /\A(localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1\]?)\z/i.freeze
     # Tests provoke connection errors with ports such as 1 or 9, which no emulator uses.
     PORT_MIN = 80
+    # If set, the only loopback ports to redirect.
+    LOCAL_PORTS = ENV['ATOLL_LOCAL_PORTS']&.split(',')&.map(&:to_i)
 
     class << self
       # @param http [Net::HTTP]
@@ -42,8 +44,10 @@ module AtollAdapter
       private
 
       def mock?(http)
-        LOOPBACK.match?(http.address) &&
-          Dir.glob('/proc/self/fd/*').any? { |path| listening_port(path) == http.port.to_i }
+        return false unless LOOPBACK.match?(http.address)
+        return true if LOCAL_PORTS && !LOCAL_PORTS.include?(http.port.to_i)
+
+        Dir.glob('/proc/self/fd/*').any? { |path| listening_port(path) == http.port.to_i }
       end
 
       def listening_port(path)

@@ -21,8 +21,8 @@ struct SuitePlan {
 
     private var brokenFileCount = 0
     private var unsupportedCount = 0
-    /// Whether the command sends requests on items after its last runner.
-    var hasUnlistedTests = false
+    /// The parts of the command that may be tests, but that no runner can run singly.
+    var unlistedStepCount = 0
     private var queue: ArraySlice<String> = []
     private var unseenTests: Set<String> = []
     /// The runs without a request of the program; their tests are the program if no test has one.
@@ -49,6 +49,9 @@ struct SuitePlan {
         self.brokenFileCount += list.brokenFiles
         self.unsupportedCount += list.unsupported.count
         let tests = Set(list.tests).subtracting(self.unseenTests)
+        if list.followsOtherTests || tests.count < Set(list.tests).count {
+            self.unlistedStepCount += 1
+        }
         var (counts, random) = ([Substring: Int](), SplitMix64(seed: self.options.seed))
         let ranked = self.options.share(of: tests.sorted()).map { test in
             let names = [test.prefix { $0 != "[" }, test.prefix { $0 != ":" }]
@@ -184,10 +187,12 @@ struct SuitePlan {
         // A few failing tests are skipped, but a suite that mostly fails proves little.
         let isMostlyFailing = self.failedCount > self.testCount + self.earlier.finishedTests.count
         coverage.testsLeft += self.hungCount + (isMostlyFailing ? self.failedCount : 0)
-        if self.hasUnlistedTests {
-            coverage.testsLeft += 1
-            report.skip(1, "step", "of the command after its last runner (see --whole-command)")
-        }
+        coverage.testsLeft += self.unlistedStepCount
+        report.skip(
+            self.unlistedStepCount,
+            "step",
+            "of the command outside its runners, or with repeated test names (see --whole-command)"
+        )
         coverage.faultsFromEarlierRuns = self.earlier.covered.count
         report.coverage = coverage
         report.readiness = self.readiness.table(open: self.schedule.open.keys)

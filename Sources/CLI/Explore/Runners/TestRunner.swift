@@ -35,6 +35,8 @@ struct TestList: Sendable {
     var unsupported: [String] = []
     /// The number of files that the runner could not load.
     var brokenFiles = 0
+    /// Whether the command has read and written items before this list, as tests do.
+    var followsOtherTests = false
 }
 
 /// What a runner is to do next; an empty order resumes a paused test, or else ends the runner.

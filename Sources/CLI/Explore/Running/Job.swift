@@ -1,6 +1,7 @@
 import CommandKit
 import EventLoop
 import JSON
+import RequestFaults
 import TemporaryClusters
 import Topology
 
@@ -130,11 +131,14 @@ import Topology
 
     private func awaitList(_ interceptor: Interceptor) async throws(ClusterError) -> Suite {
         let start = self.loop.now
+        self.list = nil
         let event = await self.runner.nextEvent(timeout: self.options.baselineTimeout.usual)
-        guard case .collected(let collection) = event else {
+        guard case .collected(var collection) = event else {
             return .command(try await self.finish(interceptor, event, since: start))
         }
-        _ = try await interceptor.finish()
+        let earlier = try await interceptor.finish().exchanges
+        collection.followsOtherTests =
+            collection.runner != TestList.pytest && Set(earlier.map(\.request.isWrite)).count == 2
         self.initialTables = try await self.tables.snapshot()
         self.list = collection
         return .tests(collection)
@@ -290,6 +294,10 @@ import Topology
             outcome =
                 message.failure.map(Run.Outcome.failed)
                 ?? (message.isSkipped == true ? .skipped : .passed)
+        case .exited(0) where self.list != nil && self.runner is AdapterRunner:
+            outcome = .failed(
+                .init(message: "the process exited before the test ended", isRaisedByProgram: true)
+            )
         case .exited(0): outcome = .passed
         case .exited(let status):
             let line = self.output.failureLine.map { ": \($0)" } ?? ""
