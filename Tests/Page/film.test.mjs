@@ -108,6 +108,15 @@ test("a replay opens shortly before it breaks, not where the long way to it bega
   assert.equal(film({ kind: "run" }).opening, 0);
 });
 
+test("a region without a majority is partly down while it leads partitions", () => {
+  const states = ["dead", "dead", "leaderless", "leaderless"];
+  const said = (leads) => sentence(film({
+    regions: [{ name: "here" }], ways: [], nodes: states.map(() => ({ region: 0 })), moments: [{ at: second, states, leads }],
+  }), second).text;
+  assert.equal(said([null, null, 4, 6]), "0 of 1 regions up, here partly down.");
+  assert.equal(said([null, null, 0, 0]), "0 of 1 regions up, here down.");
+});
+
 test("a region whose endpoint fails only some requests is up, while its nodes serve", () => {
   const said = (outage, ...states) => sentence(film({
     regions: [{ name: "here" }], ways: [], nodes: states.map(() => ({ region: 0 })),

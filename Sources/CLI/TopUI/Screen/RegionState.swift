@@ -8,6 +8,8 @@ enum RegionState: Equatable {
     case partly(Int, of: Int)
     /// As many, and too few.
     case minority(Int, of: Int)
+    /// Too few nodes are ready, but some partitions still have their leaders.
+    case partlyDown
     case down
     /// Its endpoint fails clients, so: `never answers`.
     case failing(String)
@@ -19,10 +21,17 @@ enum RegionState: Equatable {
         }
         let states = film.nodes(of: region).map { moment.nodes[$0].state }
         let ready = states.filter { $0 == "ready" }.count
+        let running = film.nodes(of: region).map { moment.nodes[$0] }.filter {
+            ["ready", "leaderless"].contains($0.state)
+        }
         if ready == states.count {
             self = .up
         } else if states.allSatisfy({ $0 == "starting" }) {
             self = .starting
+        } else if ready * 2 <= states.count, running.count > 1,
+            running.contains(where: { $0.leads ?? 0 > 0 })
+        {
+            self = .partlyDown
         } else if ready == 0 {
             self = .down
         } else {
@@ -41,7 +50,7 @@ enum RegionState: Equatable {
         case .up, .partly: true
         case .failing(let outage):
             outage == OutageWords.answersLate || outage == OutageWords.failsSome
-        case .unknown, .starting, .minority, .down: false
+        case .unknown, .starting, .minority, .partlyDown, .down: false
         }
     }
 
@@ -50,6 +59,7 @@ enum RegionState: Equatable {
         switch self {
         case .unknown: "–"
         case .starting: "starts"
+        case .partlyDown: "partly"
         case .up: "up"
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
@@ -67,6 +77,7 @@ enum RegionState: Equatable {
         case .starting: "starting"
         case .up: "up"
         case .partly(let ready, let count): "with \(ready) of \(count) nodes"
+        case .partlyDown: "partly down"
         case .minority: "without a majority"
         case .down: "down"
         // The values of `outage` are stable JSON; the screen uses the names of `--shape`.
@@ -81,7 +92,7 @@ enum RegionState: Equatable {
         case .unknown: .dim
         case .up: .good
         case .starting, .partly: .warning
-        case .minority, .down: .bad
+        case .minority, .partlyDown, .down: .bad
         case .failing: self.isServed ? .warning : .bad
         }
     }

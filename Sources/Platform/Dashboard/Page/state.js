@@ -29,6 +29,10 @@ export function regionState(film, moment, region) {
   if (!states.some(isKnown)) return state("unknown", "unknown");
   if (ready === states.length) return state("up", "held");
   if (states.every((each) => each === "starting")) return state("starting", "unknown");
+  // Some partitions can keep their majorities when the region's catalog has lost its own.
+  const leads = film.nodes.flatMap((node, i) =>
+    node.region === region && ["ready", "leaderless"].includes(moment.states[i]) ? [moment.leads?.[i]] : []);
+  if (ready * 2 <= states.length && leads.length > 1 && leads.some((count) => count > 0)) return state("partly down", "broken");
   if (ready === 0) return state("down", "broken");
   return ready * 2 > states.length ? state(`${ready} of ${states.length} up`, "undecided") : state("no majority", "broken");
 }

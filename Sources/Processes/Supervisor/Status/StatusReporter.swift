@@ -49,7 +49,7 @@ import Topology
                     region.name, self.cluster.ports.regions[rank], nodes
                 )
                 $0.outage = self.processes.plan.endpoint(of: rank).outage
-                $0.unled = copies.unled(in: region.name)
+                $0.unled = copies.unavailable(in: region.name)
                 $0.tables = self.telemetry.changes.census.tableNames(in: region.name)
             }
         }

@@ -96,6 +96,24 @@ public struct CopyReport: Sendable {
         return latest.groups.filter { !led.contains($0) }
     }
 
+    /// The groups of a region that cannot serve writes.
+    ///
+    /// Unlike ``unled(in:)``, this leaves out a leader that has its majority but no lease.
+    public func unavailable(in region: String) -> [UInt64] {
+        let nodes = self.members.filter { $0.region == region }.map(\.node)
+        return self.unled(in: region).filter { id in
+            let followed = nodes.compactMap { self.accounts[$0]?[id]?.leader }
+            return !followed.contains { leader in
+                guard let own = self.accounts[leader]?[id], own.held, own.leader == nil else {
+                    return false
+                }
+                let hasMajority = followed.count { $0 == leader } + 1 > own.voters.count / 2
+                return hasMajority && self.mayBeLed(own)
+                    && !self.leaderless(id, in: region).isToBeTold
+            }
+        }
+    }
+
     /// The groups of a region whose accounts are needed: the unled, and all while a disk is lost.
     public func doubted(in region: String) -> [UInt64] {
         let lacksDisk = self.members.contains {
