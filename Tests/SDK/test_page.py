@@ -38,7 +38,7 @@ def test_the_first_ten_seconds(cluster, page):
     fields = [page.tab.get_by_label(f"Value in {region}") for region in (US, EU)]
     wait_until(lambda: [field.input_value() for field in fields] == ["hello"] * 2, 20, "the sample")
     page.check()
-    page.button(f"{LINE}: cut").click()
+    page.button(f"{LINE}: cut this link").click()
     page.shows(f"replication cut {US} ↔ {EU}")
     for field, value in zip(fields, ("bonjour", "moin")):
         field.fill(value)

@@ -4,7 +4,10 @@ public import ControlAPI
 /// The commands that start a cluster, or ask its supervisor.
 public enum CommandCatalog {
     public static let all = CommandSpec.all(
-        in: [lifecycle, changes, observation, FaultCommand.help, files].joined(
+        in: [
+            lifecycle, changes, observation, RingView.help, SupervisorCommands.loadHelp,
+            FaultCommand.help, files,
+        ].joined(
             separator: "\n\n"
         )
     )

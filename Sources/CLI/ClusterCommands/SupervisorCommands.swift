@@ -68,6 +68,8 @@ public struct SupervisorCommands {
             return try self.show(SupervisorAPI.partitions, self.filter) {
                 PartitionView($0, $1).text
             }
+        case "ring", "ring locate": return try self.ring()
+        case "load", "load status", "load stop": return try self.load()
         case "dax":
             return try self.show(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
                 CacheView($0, $1, choice: command.choice).text
@@ -166,6 +168,20 @@ public struct SupervisorCommands {
         .init {
             ($0.table, $0.region) = (self.command.positional(0), self.command.value("--region"))
         }
+    }
+
+    private func ring() throws(ClusterError) -> Int32 {
+        guard let table = self.command.positional(0), let key = self.command.positional(1) else {
+            var filter = self.filter
+            filter.table = self.command.value("--table")
+            return try self.show(SupervisorAPI.ring, filter) {
+                RingView.text($0, isOfOneTable: filter.table != nil, $1)
+            }
+        }
+        let request = SupervisorAPI.LocateRequest {
+            ($0.table, $0.key, $0.index) = (table, key, self.command.value("--index"))
+        }
+        return try self.show(SupervisorAPI.locate, request, text: RingView.text)
     }
 
     private func flushCaches() throws(ClusterError) -> Int32 {

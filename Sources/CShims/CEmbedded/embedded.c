@@ -136,6 +136,21 @@ END
 BEGIN("page/requests.js")
 #embed "../../Platform/Dashboard/Page/requests.js"
 END
+BEGIN("page/ring-drawing.js")
+#embed "../../Platform/Dashboard/Page/ring-drawing.js"
+END
+BEGIN("page/ring-load.js")
+#embed "../../Platform/Dashboard/Page/ring-load.js"
+END
+BEGIN("page/ring-nodes.js")
+#embed "../../Platform/Dashboard/Page/ring-nodes.js"
+END
+BEGIN("page/ring.css")
+#embed "../../Platform/Dashboard/Page/ring.css"
+END
+BEGIN("page/ring.js")
+#embed "../../Platform/Dashboard/Page/ring.js"
+END
 BEGIN("page/sample.js")
 #embed "../../Platform/Dashboard/Page/sample.js"
 END

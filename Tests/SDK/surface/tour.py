@@ -52,6 +52,9 @@ REPORTS = """
 0 stream roll orders --json
 0 transactions --json
 0 partitions --json
+0 ring --json
+0 ring locate orders a --json
+0 load status --json
 200 POST /v1/usage/collect {}
 0 capacity orders --since 1h --json
 0 cost --json

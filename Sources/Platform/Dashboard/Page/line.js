@@ -44,7 +44,7 @@ export function makeLine(film, a, b, actions) {
     const isCaughtUp = ways.every(({ way }) => moment?.behind?.[way] === 0);
     put(brief, state === "no table" ? noTable : state !== "open" ? state
       : isWaiting ? "behind" : lags.length ? lagText(Math.max(...lags)) : isCaughtUp ? "caught up" : "unknown");
-    const [word, doing] = state === "cut" ? ["heal", "healing …"] : ["cut", "cutting …"];
+    const [word, doing] = state === "cut" ? ["heal", "healing …"] : ["cut this link", "cutting …"];
     put(act, label.ariaBusy ? doing : word);
     const sentences = !ways.some(({ way }) => sharesTable(moment, way))
       ? ["No table has replicas in both regions, so there is no lag."] : shown.map(({ sentence }) => sentence);

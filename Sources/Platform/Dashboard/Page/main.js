@@ -16,6 +16,7 @@ import { makeMenu } from "atoll/menu.js";
 import { makePending } from "atoll/pending.js";
 import { makePlayer } from "atoll/player.js";
 import { makeRequests } from "atoll/requests.js";
+import { makeRing } from "atoll/ring.js";
 import { makeSimulation } from "atoll/simulation.js";
 import { makeStandings } from "atoll/standings.js";
 import { makeStories } from "atoll/stories.js";
@@ -59,6 +60,7 @@ const views = makeViews(part("navigation"), [
     { id: "tables", title: "Tables", make: makeTables },
     { id: "requests", title: "Requests", make: makeRequests },
     { id: "stories", title: "Demos", hasMap: true, root: part("stories"), make: makeStories },
+    { id: "ring", title: "Ring", make: makeRing },
   ],
 ], actions);
 const components = [

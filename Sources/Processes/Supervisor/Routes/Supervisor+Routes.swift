@@ -31,6 +31,7 @@ extension Supervisor {
         self.addFaultParser(to: &router)
         self.addReplicationRoutes(to: &router)
         self.addTableRoutes(to: &router)
+        self.addRingRoutes(to: &router)
         self.addDataRoutes(to: &router)
         self.addClusterRoutes(to: &router)
         self.addServiceRoutes(to: &router)

@@ -12,6 +12,7 @@ public struct PartitionCensus: Sendable {
     public let region: String
     /// The response with the newest catalog; nil if no node responded.
     public let latest: Report?
+    public let responders: Set<String>
     private var replicas: [UInt64: [(node: String, report: Report.Replica)]] = [:]
     /// The catalog leader's report of each hot partition, by ID.
     private var hot: [UInt64: Report.Partition] = [:]
@@ -21,7 +22,7 @@ public struct PartitionCensus: Sendable {
     private static let keysMax = 5
 
     public init(region: String, _ answers: [(node: String, answer: Report)]) {
-        self.region = region
+        (self.region, self.responders) = (region, Set(answers.map(\.node)))
         self.latest = answers.map(\.answer).max { $0.catalogVersion < $1.catalogVersion }
         for (node, answer) in answers {
             if answer.periodNs != nil { self.measuring.insert(node) }

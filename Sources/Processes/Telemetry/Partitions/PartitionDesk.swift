@@ -132,7 +132,7 @@ import JSON
     }
 
     /// Polls the partitions of one region, or of all regions in topology order.
-    private func look(table: String?, region: String?, key: String? = nil) async
+    public func look(table: String?, region: String?, key: String? = nil) async
         -> [PartitionCensus]
     {
         let nodes = self.processes.nodes
@@ -146,7 +146,7 @@ import JSON
             }
     }
 
-    private static func missing(_ table: String, _ region: String?) -> APIError {
+    public static func missing(_ table: String, _ region: String?) -> APIError {
         let text = "there is no table \(table)" + (region.map { " in \($0)" } ?? "")
         return APIError(404, text, hint: "List the tables: atoll status")
     }

@@ -1,0 +1,126 @@
+import CommandKit
+import ControlAPI
+import UserText
+
+/// Prints `atoll ring` and `atoll ring locate`.
+enum RingView {
+    private typealias Partition = SupervisorAPI.Partitions.Partition
+
+    static let help = """
+        ring: show a region's hash ring: nodes, partitions, replicas, leaders and load
+        --region REGION: the region (default: the first)
+        --table NAME: only this table, with all its partitions
+        \(CommonOptions.clusterAndJSON)
+        $ atoll ring # which nodes hold what
+        $ atoll ring --region eu-west-1 --table orders # one table in another region
+
+        ring locate: follow a key to its hash, partition, replicas and leader in every region
+        TABLE: the table
+        KEY: a partition key, or partition key|sort key
+        --index INDEX: use this global secondary index instead of the table
+        \(CommonOptions.clusterAndJSON)
+        $ atoll ring locate orders ann # the item need not exist
+        """
+
+    /// The most partitions of a table in the list of all tables.
+    private static let partitionsMax = 16
+
+    static func text(_ ring: SupervisorAPI.Ring, isOfOneTable: Bool, _ style: TextStyle) -> String {
+        var nodes = ReportTable(
+            indent: 2,
+            headings: ["node", "zone", "state", "ring share", "replicas", "leads"]
+        )
+        for node in ring.nodes {
+            let state = node.state + (node.membership == "member" ? "" : ", " + node.membership)
+            let counts = [node.replicas, node.leads].map {
+                TableCell.number($0.map(String.init) ?? "–")
+            }
+            nodes.row(
+                [
+                    .plain(node.name), .plain(node.zone),
+                    node.state == "up" ? .good(state) : .bad(state),
+                    .number(self.percent(Double(node.partsPerMillion) / 1e6)),
+                ] + counts
+            )
+        }
+        let zones = Figures.count(Set(ring.nodes.map(\.zone)).count, "zone")
+        let text =
+            "\(style.bold(ring.region)): \(Figures.count(ring.nodes.count, "node")) in \(zones)\n"
+            + nodes.rendered(style)
+        guard let tables = ring.tables else {
+            return text + "\nNo node responds, so the partitions are unknown.\n"
+        }
+        guard !tables.isEmpty else {
+            return text + "\nThere are no tables. Create one with traffic: atoll load\n"
+        }
+        return text
+            + tables.map { self.text($0, limit: isOfOneTable ? .max : self.partitionsMax, style) }
+            .joined()
+    }
+
+    static func text(_ location: SupervisorAPI.Location, _ style: TextStyle) -> String {
+        var rows = ReportTable(
+            indent: 2,
+            headings: ["region", "partition", "hashes", "leader", "followers"]
+        )
+        for region in location.regions {
+            for partition in region.partitions {
+                rows.row(
+                    [
+                        .plain(region.region),
+                        .number("\(partition.place) of \(region.partitionCount)"),
+                    ] + self.cells(partition)
+                )
+            }
+        }
+        return "\(Escape.terminal(location.key, max: 60)) has the hash \(location.hash), "
+            + "at \(self.position(location.hash)) of all hashes\n" + rows.rendered(style)
+            + location.silent.map { "No node in \($0) responds.\n" }.joined()
+    }
+
+    private static func text(
+        _ table: SupervisorAPI.Partitions.Table,
+        limit: Int,
+        _ style: TextStyle
+    ) -> String {
+        var rows = ReportTable(
+            indent: 2,
+            headings: ["partition", "hashes", "leader", "followers", "units/s"]
+        )
+        for one in table.partitions.prefix(limit) {
+            let load =
+                Measured(exact: one.readUnits, least: one.readUnitsMin, most: one.readUnitsMax)
+                + Measured(exact: one.writeUnits, least: one.writeUnitsMin, most: one.writeUnitsMax)
+            rows.row(
+                [.number("\(one.place)")] + self.cells(one) + [
+                    one.hotForNs == nil
+                        ? .number(load.text()) : .warningNumber("hot " + load.text())
+                ]
+            )
+        }
+        let (name, rest) = (
+            table.table + (table.index.map { ", index " + $0 } ?? ""),
+            table.partitions.dropFirst(limit).count
+        )
+        return "\n\(style.bold(name)): \(Figures.count(table.partitions.count, "partition"))\n"
+            + rows.rendered(style)
+            + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
+    }
+
+    private static func cells(_ partition: Partition) -> [TableCell] {
+        [
+            .plain("\(self.position(partition.from)) to \(self.position(partition.to))"),
+            partition.leader.map(TableCell.plain) ?? .bad("none"),
+            .plain(
+                partition.nodes.filter { $0 != partition.leader }.sorted().joined(separator: " ")
+            ),
+        ]
+    }
+
+    /// A nil boundary is the end of the table.
+    private static func position(_ boundary: String?) -> String {
+        self.percent(boundary.map { Double(UInt64($0.prefix(16), radix: 16) ?? 0) / 0x1p64 } ?? 1)
+    }
+
+    private static func percent(_ share: Double) -> String { "\((share * 1_000).rounded() / 10)%" }
+}

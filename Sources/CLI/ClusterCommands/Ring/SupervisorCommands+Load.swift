@@ -1,0 +1,84 @@
+import CommandKit
+import ControlAPI
+import UserText
+
+/// Implements `atoll load`.
+extension SupervisorCommands {
+    static let loadHelp = """
+        load: start generated traffic in the background, in place of any that is running
+        --rate N: requests per second in all regions together (default 100, at most 5000)
+        --region REGION: send requests only there; may be repeated (default: all)
+        --reads PERCENT: the share of reads (default 50)
+        --hot-key PERCENT: the share of the requests that go to one key (default 0)
+        --table NAME: add items to this table instead of atoll-load; none of yours is replaced
+        \(CommonOptions.clusterAndJSON)
+        $ atoll load # then watch atoll top, atoll lag or the dashboard
+        $ atoll load --rate 500 --reads 0 --hot-key 80 # one hot partition, and conflicts
+
+        load status: count the generated requests that have succeeded and failed
+        \(CommonOptions.clusterAndJSON)
+        $ atoll load status # by region
+
+        load stop: stop the generated traffic, and keep its table and items
+        \(CommonOptions.clusterAndJSON)
+        $ atoll load stop # prints the final counts
+        """
+
+    func load() throws(ClusterError) -> Int32 {
+        switch self.command.spec.name {
+        case "load status": try self.show(SupervisorAPI.load, text: Self.text)
+        case "load stop": try self.show(SupervisorAPI.stopLoad, text: Self.text)
+        default: try self.startLoad()
+        }
+    }
+
+    private func startLoad() throws(ClusterError) -> Int32 {
+        var request = SupervisorAPI.LoadRequest()
+        request.rate = try self.wholeNumber("--rate")
+        request.readPercent = try self.wholeNumber("--reads", unit: "%")
+        request.hotPercent = try self.wholeNumber("--hot-key", unit: "%")
+        request.table = self.command.value("--table")
+        if self.command.has("--region") { request.regions = self.command.values("--region") }
+        return try self.show(SupervisorAPI.startLoad, request) { status, _ in
+            Self.summary(of: status) + "Stop it: atoll load stop\(self.command.choice)\n"
+        }
+    }
+
+    private static func text(of status: SupervisorAPI.LoadStatus, _ style: TextStyle) -> String {
+        var table = ReportTable(
+            indent: 2,
+            headings: ["region", "reads", "writes", "failed", "not sent", "last error"]
+        )
+        for region in status.regions {
+            let counts = [region.reads, region.writes, region.failed, region.skipped].map {
+                TableCell.number(Figures.grouped($0))
+            }
+            table.row([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
+        }
+        return self.summary(of: status) + (status.regions.isEmpty ? "" : table.rendered(style))
+    }
+
+    private static func summary(of status: SupervisorAPI.LoadStatus) -> String {
+        guard let settings = status.settings else {
+            return "No traffic is being generated. Start it: atoll load\n"
+        }
+        let hot = settings.hotPercent ?? 0
+        return (status.isRunning ? "Sending" : "Stopped")
+            + " \(settings.rate ?? 0) requests/s to \(settings.table ?? "") in "
+            + "\(Figures.count(status.regions.count, "region")): "
+            + "\(settings.readPercent ?? 0)% reads"
+            + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")\n" : "\n")
+    }
+
+    private func wholeNumber(_ option: String, unit: Character? = nil) throws(ClusterError) -> Int?
+    {
+        guard let text = self.command.value(option) else { return nil }
+        guard let number = Int(text.last == unit ? text.dropLast() : text[...]) else {
+            throw ClusterError(
+                "\(option) \(Escape.terminal(text)) is not a whole number",
+                hint: "For example: \(option) 80"
+            )
+        }
+        return number
+    }
+}

@@ -1,0 +1,62 @@
+import JSON
+
+/// Makes up the reads and writes of `atoll load` for one table.
+struct Workload {
+    static let ownTable = "atoll-load"
+    /// Marks generated items, so that a write never replaces another item.
+    private static let marker = "atollLoad"
+    private static let keysPerRegion = 1_000
+
+    let table: String
+    private let keys: [(name: String, type: String)]
+    private let readPercent: Int
+    private let hotPercent: Int
+
+    /// `description` is the table's, from DescribeTable.
+    init(_ description: JSONValue, readPercent: Int, hotPercent: Int) {
+        self.table = description["TableName"]?.string ?? ""
+        self.keys = description.list("KeySchema").map { key in
+            let definition = description.list("AttributeDefinitions").first {
+                $0["AttributeName"] == key["AttributeName"]
+            }
+            return (key["AttributeName"]?.string ?? "", definition?["AttributeType"]?.string ?? "S")
+        }
+        (self.readPercent, self.hotPercent) = (readPercent, hotPercent)
+    }
+
+    /// The partition key that all regions share, unless it is binary.
+    var hotKey: String? {
+        guard self.hotPercent > 0, let type = self.keys.first?.type, type != "B" else { return nil }
+        return Self.text(0, type: type)
+    }
+
+    /// Each region has keys of its own, so that only the hot key causes conflicts.
+    func request(inRegion number: Int) -> (isRead: Bool, body: JSONValue) {
+        let isHot = Int.random(in: 0..<100) < self.hotPercent
+        let id = isHot ? 0 : number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
+        var item = JSONValue.object(
+            self.keys.map {
+                .init($0.name, .object([.init($0.type, .string(Self.text(id, type: $0.type)))]))
+            }
+        )
+        var body: JSONValue = ["TableName": .string(self.table)]
+        if Int.random(in: 0..<100) < self.readPercent { return (true, body.adding(["Key": item])) }
+        item[Self.marker] = ["N": .string("\(Int.random(in: 0..<1_000_000))")]
+        if self.table != Self.ownTable {
+            body["ConditionExpression"] = .string(
+                "attribute_not_exists(#key) OR attribute_exists(\(Self.marker))"
+            )
+            body["ExpressionAttributeNames"] = ["#key": .string(self.keys[0].name)]
+        }
+        return (false, body.adding(["Item": item]))
+    }
+
+    private static func text(_ id: Int, type: String) -> String {
+        switch type {
+        case "N": "\(-1 - id)"
+        // Any twelve letters and digits are valid base64.
+        case "B": "load\(10_000_000 + id)"
+        default: id == 0 ? "load-hot" : "load-\(id)"
+        }
+    }
+}

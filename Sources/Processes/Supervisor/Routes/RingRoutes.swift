@@ -1,0 +1,21 @@
+import ControlAPI
+import ControlServer
+import Telemetry
+
+extension Supervisor {
+    func addRingRoutes(to router: inout Router) {
+        let reporter = RingReporter(partitions: self.telemetry.partitions)
+        let load = LoadController(self.processes)
+        router.add(SupervisorAPI.ring) { (filter, _) async throws(APIError) in
+            try await reporter.ring(filter)
+        }
+        router.add(SupervisorAPI.locate) { (request, _) async throws(APIError) in
+            try await reporter.locate(request)
+        }
+        router.add(SupervisorAPI.load) { _, _ in load.status }
+        router.add(SupervisorAPI.startLoad) { (request, _) async throws(APIError) in
+            try await load.start(request)
+        }
+        router.add(SupervisorAPI.stopLoad) { _, _ in await load.stop() }
+    }
+}
