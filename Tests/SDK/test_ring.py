@@ -128,7 +128,7 @@ def test_load_runs_in_its_own_table_until_it_is_stopped(small):
     wait_until(lambda: counts(small, "failed")[1] > 0)
     small.heal()
     final = small.json("load", "stop")
-    assert 0 < small.client(US).scan(TableName="atoll-load")["Count"]
+    assert small.client(US).scan(TableName="atoll-load")["Count"] > 0
     assert not final["isRunning"] and small.json("load", "status") == final
 
 
