@@ -62,7 +62,7 @@ class Project:
 def project(tmp_path_factory):
     project = Project(tmp_path_factory.mktemp("go"))
     # With an empty cache on a busy machine, compiling the SDK could outlast --timeout.
-    done = project.run(BINARY, "exec", "--adapter=go", "--", "go", "test", "./programs/views")
+    done = project.run(BINARY, "exec", "--", "go", "test", "./programs/views")
     assert done.returncode == 0, done.stdout + done.stderr
     return project
 
@@ -120,7 +120,8 @@ def test_whole_command_has_call_sites_and_redirect(project, held_address):
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_exec_redirects_and_never_uses_cached_results(project, held_address, scheme):
-    command = [BINARY, "exec", "--", "sh", "-c", "go test ./redirect && go test ./redirect"]
+    script = "go test ./redirect && go test ./redirect"
+    command = [BINARY, "exec", "--adapter=go", "--", "sh", "-c", script]
     done = project.run(*command, HARD_CODED_ENDPOINT=f"{scheme}://{held_address}")
     assert done.returncode == 0 and "(cached)" not in done.stdout, done.stdout + done.stderr
 

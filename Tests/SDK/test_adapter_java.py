@@ -66,7 +66,9 @@ class Project:
 
     def explore(self, options, *command, status=1):
         words = f"explore --json --no-resume --timeout 2m {options} --".split()
-        return json.loads(self.run(BINARY, *words, *command, status=status).stdout)
+        report = json.loads(self.run(BINARY, *words, *command, status=status).stdout)
+        assert "fails after its runner" not in str(report["notTried"])
+        return report
 
     def outcomes(self, work, *command):
         """Orders each test once, as the explorer would, and returns how each has ended."""

@@ -188,7 +188,7 @@ def test_results_and_calls(project, recorder, runner):
         "outcome > twin #2": ("AssertionError: wrong", False),
         "outcome > raises": ("RangeError: sold out", True),
         "outcome of setup > never runs": ("AssertionError: no setup", False),
-        "outcome of teardown > passes": None,
+        "outcome of teardown > passes": ("AssertionError: no teardown", False),
         "calls > in every style": None,
     }
     raised = recorder.results[f"{OUTCOMES}::outcome > raises"]["calls"]

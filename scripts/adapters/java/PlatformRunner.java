@@ -17,6 +17,9 @@ final class PlatformRunner {
           "junit.jupiter.execution.timeout.mode", "disabled",
           "junit.jupiter.execution.parallel.enabled", "false");
 
+  // One overload of the launcher's execute calls another, which has the same hook.
+  private static volatile boolean isFinishing;
+
   private final Worker<String> worker = new Worker<>();
   private final ClassLoader loader;
   private final Mirror launcher;
@@ -43,6 +46,9 @@ final class PlatformRunner {
   }
 
   private static Object execute(Invocation invocation) throws Throwable {
+    if (isFinishing) {
+      return invocation.proceed();
+    }
     PlatformRunner runner;
     try {
       runner = new PlatformRunner(invocation, new Mirror(invocation.arguments[0]));
@@ -50,10 +56,24 @@ final class PlatformRunner {
       return Worker.decline(invocation, error.getMessage());
     }
     runner.worker.serve(runner::run);
+    if (((Object[]) invocation.arguments[1]).length == 0) {
+      runner.runNothing();
+    }
     for (Object listener : (Object[]) invocation.arguments[1]) {
       runner.reportSkipped(new Mirror(listener));
     }
     return null;
+  }
+
+  /** The console launcher registers its listeners, and fails unless they have seen a run. */
+  private void runNothing() {
+    isFinishing = true;
+    try {
+      Object none = Array.newInstance(Mirror.load(loader, LAUNCHER + "TestExecutionListener"), 0);
+      launcher.call("execute", requestBuilder().call("build").value, none);
+    } finally {
+      isFinishing = false;
+    }
   }
 
   private List<Mirror> children(Mirror node) {
