@@ -115,7 +115,7 @@ def counts(cluster, name):
 
 
 def test_load_runs_in_its_own_table_until_it_is_stopped(small):
-    assert "No traffic" in small.atoll("load", "stop").stdout
+    assert "No traffic" in small.atoll("load", "--stop").stdout
     small.atoll("load")
     wait_until(lambda: min(counts(small, "reads") + counts(small, "writes")) > 5)
     for words, error in [
@@ -127,7 +127,7 @@ def test_load_runs_in_its_own_table_until_it_is_stopped(small):
     small.fault("endpoint", EU, "--shape", "refuse")
     wait_until(lambda: counts(small, "failed")[1] > 0)
     small.heal()
-    final = small.json("load", "stop")
+    final = small.json("load", "--stop")
     assert small.client(US).scan(TableName="atoll-load")["Count"] > 0
     assert not final["isRunning"] and small.json("load", "status") == final
 

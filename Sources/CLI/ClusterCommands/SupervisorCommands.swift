@@ -69,7 +69,7 @@ public struct SupervisorCommands {
                 PartitionView($0, $1).text
             }
         case "ring", "ring locate": return try self.ring()
-        case "load", "load status", "load stop": return try self.load()
+        case "load", "load status": return try self.load()
         case "dax":
             return try self.show(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
                 CacheView($0, $1, choice: command.choice).text

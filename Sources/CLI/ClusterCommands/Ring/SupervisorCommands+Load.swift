@@ -11,25 +11,27 @@ extension SupervisorCommands {
         --reads PERCENT: the share of reads (default 50)
         --hot-key PERCENT: the share of the requests that go to one key (default 0)
         --table NAME: add items to this table instead of atoll-load; none of yours is replaced
+        --stop: stop the traffic, and keep its table and items
         \(CommonOptions.clusterAndJSON)
         $ atoll load # then watch atoll top, atoll lag or the dashboard
         $ atoll load --rate 500 --reads 0 --hot-key 80 # one hot partition, and conflicts
+        $ atoll load --stop # prints the final counts
 
         load status: count the generated requests that have succeeded and failed
         \(CommonOptions.clusterAndJSON)
         $ atoll load status # by region
-
-        load stop: stop the generated traffic, and keep its table and items
-        \(CommonOptions.clusterAndJSON)
-        $ atoll load stop # prints the final counts
         """
 
     func load() throws(ClusterError) -> Int32 {
-        switch self.command.spec.name {
-        case "load status": try self.show(SupervisorAPI.load, text: Self.text)
-        case "load stop": try self.show(SupervisorAPI.stopLoad, text: Self.text)
-        default: try self.startLoad()
+        if self.command.spec.name == "load status" {
+            return try self.show(SupervisorAPI.load, text: Self.text)
         }
+        guard self.command.has("--stop") else { return try self.startLoad() }
+        let settings = ["--rate", "--region", "--reads", "--hot-key", "--table"]
+        if let option = settings.first(where: self.command.has) {
+            throw ClusterError("--stop ends all generated traffic", hint: "Omit \(option).")
+        }
+        return try self.show(SupervisorAPI.stopLoad, text: Self.text)
     }
 
     private func startLoad() throws(ClusterError) -> Int32 {
@@ -40,7 +42,7 @@ extension SupervisorCommands {
         request.table = self.command.value("--table")
         if self.command.has("--region") { request.regions = self.command.values("--region") }
         return try self.show(SupervisorAPI.startLoad, request) { status, _ in
-            Self.summary(of: status) + "Stop it: atoll load stop\(self.command.choice)\n"
+            Self.summary(of: status) + "Stop it: atoll load --stop\(self.command.choice)\n"
         }
     }
 
