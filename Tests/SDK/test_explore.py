@@ -162,7 +162,8 @@ def test_jobs_and_shards_share_the_trials(project):
 
 
 def test_a_hanging_trial_is_ended_and_can_be_accepted(project):
-    words = ("--effect", "error", "--timeout", "2s", "--accept", "--", "sh", "hang.sh")
+    # The timeout also applies to the run without the fault, which must end on a busy machine.
+    words = ("--effect", "error", "--timeout", "10s", "--accept", "--", "sh", "hang.sh")
     (finding,) = project.explore(*words, status=0)["accepted"]
     assert (finding["class"], finding["test"]) == ("wrong-result", None)
     assert finding["what"].endswith("The test hung.")

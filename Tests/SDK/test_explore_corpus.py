@@ -14,7 +14,7 @@ from conftest import BINARY, ROOT, end_with_parent
 
 CORPUS = ROOT / "Tests" / "SDK" / "corpus"
 LOSS, WRONG, READ_BACK = "data-loss", "wrong-result", "read-back"
-# Both effects show the same bugs, and a finding names the first one that did.
+# Both effects show the same bugs, and a finding names only one of them.
 TWO_REGIONS = "failover or active-active"
 
 # The class, effect and operation of each case's finding.

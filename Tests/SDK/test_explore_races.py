@@ -99,7 +99,8 @@ def test_a_finding_is_replayed_kept_as_a_test_and_accepted(project, case):
     copy_case(project, case)
     words = [*ONE_REGION.split(), "--timeout", "2m", "--", *PYTEST]
     [finding] = project.explore("--emit-test", "--accept", *words, status=0)["accepted"]
-    [again] = project.explore("--replay", finding["replay"], status=1)["findings"]
+    replay = ["--timeout", "2m", "--replay", finding["replay"]]
+    [again] = project.explore(*replay, status=1)["findings"]
     assert again["interleaving"] == finding["interleaving"]
     assert len(project.explore(*words, "--ignore-glob=*/test_atoll_*", status=0)["accepted"]) == 1
 

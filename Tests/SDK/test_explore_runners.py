@@ -1,5 +1,6 @@
 """How `atoll explore` finds and runs tests: two commands, files as units, several runners."""
 
+import json
 import shlex
 
 import pytest
@@ -84,6 +85,40 @@ def test_requests_after_the_last_runner_prevent_a_pass(project):
     script = f"{shlex.join(PYTEST)} && sh hang.sh"
     report = project.explore(*LOST_RESPONSE, "--", "sh", "-c", script, status=2)
     assert (report["trials"], report["coverage"]["testsLeft"]) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    ("script", "steps_left"),
+    [("sh check.sh && {}", 1), ("{} && false", 1), ("sh hang.sh && {}", 0)],
+    ids=["test before", "failure after", "seed before"],
+)
+def test_only_a_step_that_prepares_tables_allows_a_pass(project, script, steps_left):
+    write_tests(project, "table.scan()\ndef test_a(): shop.save(table)\n")
+    read = """\ncall Scan '{"TableName": "notes"}'"""
+    (project.folder / "check.sh").write_text(HANGING.partition(" && exit")[0] + read)
+    command = ["sh", "-c", script.format(shlex.join(PYTEST))]
+    report = project.explore(*LOST_RESPONSE, "--", *command, status=2 if steps_left else 0)
+    assert (report["trials"], report["coverage"]["testsLeft"]) == (1, steps_left)
+
+
+def test_a_line_without_a_call_site_accepts_one_only_in_a_released_file(project):
+    script, accepted = project.folder / "run.sh", project.folder / "atoll-accepted.txt"
+    words = [*LOST_RESPONSE, "--", "sh", "run.sh", "adds $(touch x)"]
+    script.write_text(SCRIPT)
+    [finding] = project.explore("--accept", *words, status=0)["accepted"]
+    site = json.dumps({"file": "a.go", "line": 1, "function": "add", "level": 0, "statement": 1})
+    script.write_text(SCRIPT.replace("curl", f"curl -H 'x-atoll-call-site: {site}'"))
+    assert project.explore(*words, status=1)["findings"][0]["file"] == "a.go"
+
+    accepted.write_text(finding["fingerprint"] + "\n")
+    _, errors = project.run(BINARY, "explore", *words, status=0)
+    assert "a line without a call site accepts a.go:1" in errors
+
+
+def test_a_line_without_a_call_site_never_accepts_a_request_of_botocore(project):
+    line = "data-loss lost-response UpdateItem shop pk=<b>#* ADD qty :n\n"
+    (project.folder / "atoll-accepted.txt").write_text(line)
+    assert project.explore(*LOST_RESPONSE, "--", *PYTEST, status=1)["accepted"] == []
 
 
 def test_requests_on_a_missing_table_are_no_pass(project):

@@ -125,6 +125,45 @@ def test_an_accepted_finding_hides_no_other_at_its_line(project):
     assert [finding["expression"] for finding in report["findings"]] == ["ADD money :n"]
 
 
+# Only the second test allows a failover, and its length puts its trials last.
+TWO_EFFECTS = """
+def test_a(): shop.add(table, "n")
+def test_b():
+    time.sleep(2)
+    shop.add(table, "n")
+    shop.add(table, "n")
+"""
+
+
+def test_the_order_of_trials_does_not_decide_the_effect_of_a_finding(project):
+    write_tests(project, TWO_EFFECTS)
+    words = ["--effect", "failover,cross-region-race", "--timeout", "2m", "--", *PYTEST]
+    [finding] = project.explore(*words, status=1)["findings"]
+    saved = json.loads((project.folder / finding["replay"]).read_text())["finding"]
+    assert (finding["effect"], saved["effect"]) == ("failover", "failover")
+
+
+# Only the first run, which has no scheduler, gets the order that the assertion needs.
+LUCKY_THREADS = """
+def test_a():
+    calls = [shop.drop, shop.save] if os.path.exists("ran") else [shop.save, shop.drop]
+    for call in calls:
+        thread = threading.Thread(target=call, args=[table])
+        thread.start()
+        thread.join()
+    open("ran", "w").close()
+    assert "Item" not in table.get_item(Key={"pk": "a"}, ConsistentRead=True)
+"""
+
+
+def test_a_test_that_fails_only_in_the_scheduled_order_leaves_a_gap(project):
+    write_tests(project, LUCKY_THREADS)
+    report = project.explore("--effect", "interleaving", "--timeout", "2m", "--", *PYTEST, status=2)
+    assert [gap["effects"] for gap in report["coverage"]["gaps"]] == [["interleaving"]] * 2
+    [note] = report["notes"]
+    assert "threads take turns: " in note["what"]
+
+
 BLOCKING = """
 def test_a():
     shop.save(table)

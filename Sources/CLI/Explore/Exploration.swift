@@ -192,8 +192,7 @@ import UserText
             self.bar.print("exploring \(count) one by one, through \(runner)")
         }
         // A step that fails can hide further runners.
-        if let rest = found.rest, !rest.exchanges.isEmpty || rest.hasFailed && !self.report.isPytest
-        {
+        if let rest = found.rest, !rest.exchanges.isEmpty || rest.hasFailed {
             self.plan.unlistedStepCount += 1
         }
         if let problem = found.rest?.problem {
@@ -230,6 +229,10 @@ import UserText
     private func record(_ first: Run, of test: String?) {
         self.progressFile?.watchFiles(of: first)
         self.plan.add(first, of: test)
+        if let failure = first.scheduledFailure {
+            let text = "It fails when its threads take turns: \(failure.problem)"
+            self.publish(Finding(.flaky, of: test, text), log: failure.log)
+        }
         guard let problem = first.problem else { return }
         self.publish(Finding(.failingTest, of: test, problem), log: first.log)
     }
@@ -323,18 +326,22 @@ import UserText
             if result == .covered { self.plan.readiness.add(injection, nil, usual: usual) }
             return result
         }
-        if self.report.fails(finding), !self.report.has(finding, accepting: self.options.accepted) {
+        let known = self.report.representative(of: finding, accepting: self.options.accepted)
+        if self.report.fails(finding), known.map(finding.outranks) != false {
             finding = try await runner.confirm(finding, trial, isHang: run.outcome == .hung)
+            // Another trial has already confirmed this group.
+            if finding.class == .flaky, let known { finding = known }
         }
         self.publish(finding, log: run.log)
         if trial.injections.count == 1 { self.plan.readiness.add(injection, finding, usual: usual) }
         return finding.class == .flaky ? .missed(reason: SuitePlan.flakyReason) : result
     }
 
-    /// Adds a finding or note to the report; a new one gets its files, and a finding is printed.
+    /// Adds a finding or note to the report, writes the files of its group, and prints a new one.
     private func publish(_ finding: Finding, log: String) {
         let accepted = self.options.accepted
-        guard !self.report.has(finding, accepting: accepted) else {
+        let known = self.report.representative(of: finding, accepting: accepted)
+        guard known.map(finding.outranks) != false else {
             return self.report.add(finding, accepting: accepted)
         }
         var finding = finding
@@ -344,10 +351,16 @@ import UserText
             self.failure = ClusterError(error)
         }
         self.report.add(finding, accepting: accepted)
-        guard self.report.fails(finding), !finding.isAccepted(by: accepted),
-            self.progressFile != nil
-        else { return }
-        self.bar.print("found  \(finding.class.rawValue)  \(finding.location)")
+        guard known == nil, self.report.fails(finding), self.progressFile != nil else { return }
+        if !finding.isAccepted(by: accepted) {
+            self.bar.print("found  \(finding.class.rawValue)  \(finding.location)")
+        } else if !finding.isAccepted(by: accepted.filter { !$0.hasSuffix(Finding.anySiteSuffix) })
+        {
+            self.bar.print(
+                "atoll: a line without a call site accepts \(finding.location)\n"
+                    + "  It also hides new call sites. Delete it, and run with --accept."
+            )
+        }
     }
 
     private func replay(_ finding: Finding) async throws(ClusterError) {

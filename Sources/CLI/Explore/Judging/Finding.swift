@@ -7,10 +7,13 @@ import UserText
 
 /// A confirmed problem at one call site, or a note; it is also an element of the JSON report.
 struct Finding: Codable, Sendable {
+    /// Ends the alias by which a format 1 line without a call site accepts a finding that has one.
+    static let anySiteSuffix = " (at any call site)"
+
     var `class`: FindingClass
     /// Nil for a note about the baseline.
     var effect: Effect?
-    /// The first test that showed it, and all of them; nil and empty for a whole command.
+    /// The test of ``trial``, and all that showed it; nil and empty for a whole command.
     var test: String?
     var tests: [String] = []
     var file: String?
@@ -91,10 +94,13 @@ struct Finding: Codable, Sendable {
             let text = words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }
             return Escape.terminal(text.joined(separator: " "), max: 1_000)
         }
-        // Files of accepted findings can also name the innermost frame, or no frame.
-        (self.fingerprint, self.aliases) = (
-            fingerprints[0], fingerprints.filter { $0 != fingerprints[0] }
-        )
+        self.fingerprint = fingerprints[0]
+        // Files of accepted findings can also name the innermost frame.
+        self.aliases = fingerprints[1] == fingerprints[0] ? [] : [fingerprints[1]]
+        // The release that wrote format 1 knew only the call sites of botocore's requests.
+        if let frame, !frame.file.hasSuffix(".py") || exchange.invocation == nil {
+            self.aliases?.append(fingerprints[2] + Self.anySiteSuffix)
+        }
     }
 
     /// The effect and the code, without the class.
@@ -122,6 +128,15 @@ struct Finding: Codable, Sendable {
 
     /// Findings of one group are reported once.
     var group: String { self.class.rawValue + self.cause }
+
+    /// Whether the report shows this finding in place of another of its group.
+    ///
+    /// The order of trials follows the tests' measured times, so it must not decide the effect.
+    func outranks(_ other: Finding) -> Bool { self.rank < other.rank }
+
+    private var rank: (faultCount: Int, effect: Int) {
+        (self.trial?.injections.count ?? 0, Effect.allCases.firstIndex { $0 == self.effect } ?? 0)
+    }
 
     /// Accepted data loss also accepts the wrong result that it causes in another test.
     func isAccepted(by accepted: Set<String>) -> Bool {

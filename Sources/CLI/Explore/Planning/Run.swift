@@ -46,6 +46,8 @@ struct Run: Sendable {
     var race = RaceRecord()
     /// Whether a ``ClientScheduler`` has ordered the requests.
     var isScheduled = false
+    /// How the test failed under a ``ClientScheduler``, although this run without one passed.
+    var scheduledFailure: (problem: String, log: String)?
     /// By the event loop's clock.
     var endedAt: UInt64 = 0
 

@@ -54,6 +54,13 @@ struct Schedule {
         self.tests[index].left.append(candidate)
     }
 
+    /// Records a goal of a test for which no trial can be planned.
+    mutating func addGap(_ goal: Goal, of test: String?, reason: String) {
+        guard let index = self.tests.firstIndex(where: { $0.name == test }) else { return }
+        self.states[goal] = State(result: .missed(reason: reason))
+        self.tests[index].goals.insert(goal)
+    }
+
     /// Drops the trials of a test that cannot be explored; its goals stay open for other tests.
     mutating func remove(_ test: String?, reason: String) {
         guard let index = self.tests.firstIndex(where: { $0.name == test }) else { return }

@@ -143,6 +143,14 @@ struct SuitePlan {
             self.schedule.remove(test, reason: "because the test fails without a fault")
             return
         }
+        for request in run.exchanges
+        where run.scheduledFailure != nil && request.isOfProgram(at: self.level) {
+            self.schedule.addGap(
+                Goal(site: request.place, effect: .interleaving, detail: test ?? ""),
+                of: test,
+                reason: "because the test fails when its threads take turns"
+            )
+        }
         let races = RacePlanner(run, of: test, level: self.level)
         self.readiness.add(races)
         guard self.options.effects.contains(.race) else { return }

@@ -89,6 +89,8 @@ struct ReplayFile: Codable, Sendable {
 enum FindingFiles {
     static let defaultAccepted = "atoll-accepted.txt"
     private static let limit = InputLimit("a file of findings", mebibytes: 4)
+    /// The lines above this comment have format 1, which had no call sites outside botocore.
+    private static let formatLine = "# Format 2: each line below applies only to its own call site."
 
     /// Reads a file; `hint` is the fix for an error that has none of its own.
     fileprivate static func read(_ path: String, hint: String) throws(UsageError) -> TextFile {
@@ -107,7 +109,9 @@ enum FindingFiles {
         }
         let lines = file.text.split(whereSeparator: \.isNewline)
             .map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
-        return Set(lines.filter { !$0.isEmpty && !$0.hasPrefix("#") })
+        let isFingerprint = { (line: String) in !line.isEmpty && !line.hasPrefix("#") }
+        let older = lines.prefix { $0 != self.formatLine }.filter(isFingerprint)
+        return Set(lines.filter(isFingerprint) + older.map { $0 + Finding.anySiteSuffix })
     }
 
     /// Appends findings to the file of accepted ones, and keeps what it has.
@@ -120,6 +124,7 @@ enum FindingFiles {
             bytes = (try? TextFile(path, limit: self.limit))?.bytes ?? bytes
         }
         if bytes.last ?? 0x0A != 0x0A { bytes.append(0x0A) }
+        if !bytes.contains(Array(self.formatLine.utf8)) { bytes += (self.formatLine + "\n").utf8 }
         for line in Set(findings.flatMap(\.ownFingerprints)).sorted() {
             bytes += (line + "\n").utf8
         }

@@ -67,9 +67,10 @@ struct Report: Codable, Sendable {
 
     func fails(_ finding: Finding) -> Bool { self.failOn.contains(finding.class) }
 
-    func has(_ finding: Finding, accepting accepted: Set<String>) -> Bool {
+    /// The finding that the report shows for this one's group; nil if the group is new.
+    func representative(of finding: Finding, accepting accepted: Set<String>) -> Finding? {
         let group = finding.group
-        return self[keyPath: self.list(for: finding, accepted)].contains { $0.group == group }
+        return self[keyPath: self.list(for: finding, accepted)].first { $0.group == group }
     }
 
     /// Adds a finding or note, or merges it into its group.
@@ -79,7 +80,9 @@ struct Report: Codable, Sendable {
         let list = self.list(for: finding, accepted)
         guard let index = self[keyPath: list].firstIndex(where: { $0.group == finding.group })
         else { return self[keyPath: list].append(finding) }
-        self[keyPath: list][index].merge(finding)
+        var other = finding
+        if other.outranks(self[keyPath: list][index]) { swap(&other, &self[keyPath: list][index]) }
+        self[keyPath: list][index].merge(other)
     }
 
     private func list(for finding: Finding, _ accepted: Set<String>) -> WritableKeyPath<

@@ -14,6 +14,8 @@ extension Job {
 
     /// A shorter test runs again faster than a process with boto3 forks.
     private static let forkCost: UInt64 = 100_000_000
+    /// A setup of this length is worth sharing, even if a busy machine slows the first fork down.
+    private static let slowSetup: UInt64 = 1_000_000_000
 
     func stopForking(_ test: String?) { self.canFork[test] = false }
 
@@ -27,9 +29,13 @@ extension Job {
         else { return false }
         if self.checkpoint?.test == test { return true }
         let settings = Interceptor.Settings(like: baseline, level: level)
-        let timeout = Timeout(usual: 5_000_000_000 + 3 * baseline.nanoseconds)
+        let timeout = Timeout(
+            usual: max(self.options.timeout ?? 0, 5_000_000_000 + 3 * baseline.nanoseconds)
+        )
         let interceptor = try await self.begin(test, settings, pausingAt: level)
+        let start = self.loop.now
         let event = await self.runner.nextEvent(timeout: timeout.usual)
+        let hasSlowSetup = self.loop.now - start > Self.slowSetup
         guard case .paused = event else {
             _ = try await self.finish(interceptor, event, since: self.loop.now)
             self.stopForking(test)
@@ -45,7 +51,7 @@ extension Job {
             let trial = try await self.fork(settings, timeout)
             self.canFork[test] =
                 isEarly && trial?.outcome == .passed
-                && trial?.nanoseconds ?? 0 < baseline.nanoseconds / 2
+                && (hasSlowSetup || trial?.nanoseconds ?? 0 < baseline.nanoseconds / 2)
             self.checkpoint?.firstFork = trial
         }
         return self.canFork[test] == true

@@ -136,9 +136,13 @@ import Topology
         guard case .collected(var collection) = event else {
             return .command(try await self.finish(interceptor, event, since: start))
         }
-        let earlier = try await interceptor.finish().exchanges
-        collection.followsOtherTests =
-            collection.runner != TestList.pytest && Set(earlier.map(\.request.isWrite)).count == 2
+        var earlier = try await interceptor.finish().exchanges
+        if collection.runner == TestList.pytest {
+            // Modules can use tables while pytest imports them. Other steps send no call sites.
+            let hasSteps = self.options.runner.mayStartSeveralRunners(self.options.command)
+            earlier = earlier.filter { hasSteps && $0.site == nil }
+        }
+        collection.followsOtherTests = Set(earlier.map(\.request.isWrite)).count == 2
         self.initialTables = try await self.tables.snapshot()
         self.list = collection
         return .tests(collection)
@@ -146,20 +150,35 @@ import Topology
 
     /// Runs a test without faults, and again in a new process if earlier runs may have broken it.
     func firstRun(of test: String) async throws(ClusterError) -> Run {
-        let (wasUsed, timeout) = (self.isUsed, self.options.firstRunTimeout)
-        let run = try await self.run(test, .init(), timeout: timeout)
-        if run.hasConflictingClients, run.outcome != .hung {
-            var settings = Interceptor.Settings()
-            settings.isScheduled = true
-            let ordered = try await self.run(test, settings, timeout: timeout)
-            let overlaps = ordered.exchanges.contains { $0.turn?.waiting.isEmpty == false }
-            if overlaps, !ordered.hasFailed { return ordered }
-        }
+        let wasUsed = self.isUsed
+        let run = try await self.runInRepeatableOrder(test)
         guard case .failed = run.outcome, wasUsed, self.restartsLeft > 0 else { return run }
         self.needsRestart = true
-        let again = try await self.run(test, .init(), timeout: timeout)
+        let again = try await self.runInRepeatableOrder(test)
         if again.hasFailed { self.restartsLeft -= 1 } else { self.keepsSession = false }
         return again
+    }
+
+    /// Runs a test freely, and again under a scheduler if its threads or tasks share an item.
+    private func runInRepeatableOrder(_ test: String) async throws(ClusterError) -> Run {
+        let timeout = self.options.firstRunTimeout
+        var free = try await self.run(test, .init(), timeout: timeout)
+        guard free.hasConflictingClients, free.outcome != .hung else { return free }
+        var settings = Interceptor.Settings()
+        settings.isScheduled = true
+        var ordered = try await self.run(test, settings, timeout: timeout)
+        if case .failed = ordered.outcome, !free.hasFailed {
+            // The test may pass only once in a process.
+            self.needsRestart = true
+            ordered = try await self.run(test, settings, timeout: timeout)
+        }
+        guard ordered.hasFailed else {
+            return ordered.exchanges.contains { $0.turn?.waiting.isEmpty == false } ? ordered : free
+        }
+        if !free.hasFailed, self.options.effects.contains(.interleaving) {
+            free.scheduledFailure = ordered.problem.map { ($0, ordered.log) }
+        }
+        return free
     }
 
     /// Repeats a passing run with a new setup, which shows the values that vary by themselves.
