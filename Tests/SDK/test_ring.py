@@ -140,3 +140,34 @@ def test_load_never_replaces_an_item_of_the_user(small):
     assert (status["hotKey"], status["settings"]["regions"]) == ("load-hot", [US])
     wait_until(lambda: min(counts(small, "failed") + counts(small, "writes")) > 0)
     assert counts(small, "reads") == [0] and small.get("shop", US, "load-hot") == mine
+
+
+def test_load_needs_no_key_and_no_certificate(cluster_factory):
+    security = "{policies: enforced, tls: required}"
+    cluster = cluster_factory(text=regions_text(US, EU, security=security))
+    cluster.atoll("load")
+    wait_until(lambda: min(counts(cluster, "reads") + counts(cluster, "writes")) > 5)
+
+
+def test_a_shortened_list_has_the_busiest_partition(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, partitions_per_table=64))
+    cluster.atoll("load", "--hot-key", "100")
+    [hot] = locate(cluster, "load-hot", "atoll-load")["regions"][0]["partitions"]
+    assert hot["place"] > 16
+    wait_until(lambda: f" {hot['place']}  " in cluster.atoll("ring").stdout)
+
+
+def test_a_plan_names_the_replicas_of_deleted_tables(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US))
+    client = cluster.client(US)
+    for table in ("shop", "gone"):
+        cluster.create_table(table)
+    stream = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
+    client.update_table(TableName="gone", StreamSpecification=stream)
+    wait_until(lambda: cluster.status("gone", US) == "ACTIVE")
+    assert "deleted" not in cluster.atoll("node", "add", US).stdout
+    client.delete_table(TableName="gone")
+    wait_until(lambda: client.list_tables()["TableNames"] == ["shop"])
+    output = cluster.atoll("node", "add", US).stdout
+    assert "of 8 replicas" in output
+    assert "includes 4 replicas kept for the streams or exports of deleted tables" in output

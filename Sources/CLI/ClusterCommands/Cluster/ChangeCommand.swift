@@ -33,7 +33,7 @@ struct ChangeCommand {
         let (plan, json) = try self.submit(
             name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange
         )
-        let text = plan.text(self.console.style)
+        let text = plan.text(self.console.style) + self.retainedReplicasText(plan)
         if let refusal = plan.refusals.first {
             let isOfFile = name == "plan" || name == "apply"
             self.show(isOfFile ? text + plan.refusalText(self.console.style) : "", json)
@@ -68,6 +68,27 @@ struct ChangeCommand {
 
     private func show(_ text: String, _ json: JSONValue) {
         self.console.print(json, for: self.command, or: text)
+    }
+
+    /// Explains the replicas that the plan counts and `atoll ring` does not list.
+    private func retainedReplicasText(_ plan: ChangePlan) -> String {
+        guard self.isForPeople, plan.refusals.isEmpty, !plan.differences.isEmpty else { return "" }
+        var text = ""
+        for moves in plan.moves where moves.replicas != 0 {
+            let filter = SupervisorAPI.TableFilter { $0.region = moves.region }
+            guard let tables = try? self.client.call(SupervisorAPI.ring, filter).value.tables
+            else { continue }
+            let serving = tables.flatMap(\.partitions).map(\.nodes.count).reduce(0, +)
+            guard serving < moves.replicas else { continue }
+            let hasSplits = tables.contains { !$0.retired.isEmpty || !$0.underWay.isEmpty }
+            let purpose =
+                hasSplits
+                ? "splits, merges or deleted tables" : "the streams or exports of deleted tables"
+            text +=
+                "  \(moves.region): the total includes "
+                + "\(Figures.count(moves.replicas - serving, "replica")) kept for \(purpose)\n"
+        }
+        return text
     }
 
     /// Suggests the next step for a plan that was not started.

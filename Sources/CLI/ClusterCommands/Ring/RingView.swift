@@ -74,7 +74,7 @@ enum RingView {
             }
         }
         return "\(Escape.terminal(location.key, max: 60)) has the hash \(location.hash), "
-            + "at \(self.position(location.hash)) of all hashes\n" + rows.rendered(style)
+            + "at \(self.percent(self.share(location.hash))) of all hashes\n" + rows.rendered(style)
             + location.silent.map { "No node in \($0) responds.\n" }.joined()
     }
 
@@ -87,7 +87,7 @@ enum RingView {
             indent: 2,
             headings: ["partition", "hashes", "leader", "followers", "units/s"]
         )
-        for one in table.partitions.prefix(limit) {
+        for one in self.mostNotable(table.partitions, limit: limit) {
             let load =
                 Measured(exact: one.readUnits, least: one.readUnitsMin, most: one.readUnitsMax)
                 + Measured(exact: one.writeUnits, least: one.writeUnitsMin, most: one.writeUnitsMax)
@@ -107,9 +107,22 @@ enum RingView {
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }
 
+    /// Keeps the partitions without a leader and then the busiest, in the order of their hashes.
+    private static func mostNotable(_ partitions: [Partition], limit: Int) -> [Partition] {
+        func rank(_ one: Partition) -> (Int, UInt64) {
+            (one.leader == nil ? 1 : 0, (one.readUnitsMin ?? 0) + (one.writeUnitsMin ?? 0))
+        }
+        return partitions.sorted { rank($0) > rank($1) }.prefix(limit).sorted {
+            $0.place < $1.place
+        }
+    }
+
     private static func cells(_ partition: Partition) -> [TableCell] {
-        [
-            .plain("\(self.position(partition.from)) to \(self.position(partition.to))"),
+        let bounds = [self.share(partition.from), self.share(partition.to)]
+        // With one decimal, both ends of a narrow range would look the same.
+        let steps: Double = bounds[1] - bounds[0] < 0.002 ? 100 : 10
+        return [
+            .plain(bounds.map { self.percent($0, steps: steps) }.joined(separator: " to ")),
             partition.leader.map(TableCell.plain) ?? .bad("none"),
             .plain(
                 partition.nodes.filter { $0 != partition.leader }.sorted().joined(separator: " ")
@@ -118,9 +131,12 @@ enum RingView {
     }
 
     /// A nil boundary is the end of the table.
-    private static func position(_ boundary: String?) -> String {
-        self.percent(boundary.map { Double(UInt64($0.prefix(16), radix: 16) ?? 0) / 0x1p64 } ?? 1)
+    private static func share(_ boundary: String?) -> Double {
+        boundary.map { Double(UInt64($0.prefix(16), radix: 16) ?? 0) / 0x1p64 } ?? 1
     }
 
-    private static func percent(_ share: Double) -> String { "\((share * 1_000).rounded() / 10)%" }
+    /// Rounds to a multiple of one percent divided by `steps`.
+    private static func percent(_ share: Double, steps: Double = 10) -> String {
+        "\((share * 100 * steps).rounded() / steps)%"
+    }
 }

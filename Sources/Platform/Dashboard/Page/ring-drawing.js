@@ -4,9 +4,11 @@ import { shape } from "atoll/elements.js";
 
 const [outer, leaderWidth, followersWidth, nodeRadius] = [250, 34, 30, 118];
 /** With more nodes, the circle has room only for those of the selected partition. */
-const drawnNodesMax = 12;
+export const drawnNodesMax = 12;
 /** The smallest share of the circle that has room for a number. */
 const labeledShare = 1 / 70;
+/** The smallest share of the circle on which a glow is easy to see and to click. */
+const hotShareMin = 1 / 100;
 
 /** Converts a hexadecimal key boundary to a share of all hashes; null is the end. */
 export const shareOf = (boundary) => boundary === null ? 1 : parseInt(boundary.slice(0, 12), 16) / 2 ** 48;
@@ -17,9 +19,9 @@ const point = (share, radius) =>
   [Math.sin(2 * Math.PI * share) * radius, -Math.cos(2 * Math.PI * share) * radius].map((value) => value.toFixed(1));
 
 /** Returns a partition's arc in two halves, because one SVG arc cannot be a full circle. */
-function arc({ from, to }, radius) {
+function arc({ from, to }, radius, shareMin = 0) {
   const [start, end] = [shareOf(from), shareOf(to)];
-  const gap = Math.min(0.002, (end - start) / 8);
+  const gap = Math.min(0.002, (end - start) / 8, (end - start - shareMin) / 2);
   const through = (share) => `A${radius},${radius} 0 0 1 ${point(share, radius)}`;
   return `M${point(start + gap, radius)}${through((start + end) / 2)}${through(end - gap)}`;
 }
@@ -39,7 +41,8 @@ function drawPartition(partition, nodes) {
   return shape("g", { "data-partition": partition.id },
     shape("title", {}, `Partition ${partition.place}: leader ${partition.leader ?? "none"}`),
     partition.heat > 0 && shape("path", {
-      d: arc(partition, outer + 5 + partition.heat), "stroke-width": 2 * partition.heat, class: partition.isHot ? "heat is-hot" : "heat",
+      d: arc(partition, outer + 5 + partition.heat, partition.isHot ? hotShareMin : 0),
+      "stroke-width": 2 * partition.heat, class: partition.isHot ? "heat is-hot" : "heat",
     }),
     band(partition.leader, outer - leaderWidth / 2, leaderWidth),
     followers.map((name, i) => band(name, outer - leaderWidth - (i + 0.5) * step - 2, step - 3)),

@@ -2,7 +2,7 @@
 
 import { make, shape } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
-import { drawRing, followersOf, percent, shareOf } from "atoll/ring-drawing.js";
+import { drawnNodesMax, drawRing, followersOf, percent, shareOf } from "atoll/ring-drawing.js";
 import { makeLoadForm } from "atoll/ring-load.js";
 import { makeRingNodes } from "atoll/ring-nodes.js";
 import { field, makeRenderer, report, select, setOptions, textInput } from "atoll/widgets.js";
@@ -71,7 +71,9 @@ export function makeRing(root, actions) {
     renderPicture({ nodes, partitions: withHeat(partitions), selected, hash: location.hash });
     const chosen = partitions.find(({ id }) => id === selected);
     renderPath(location.hash ? pathOf(location) : chosen ? [describe(ring.region, chosen, partitions.length)] : []);
-    nodeList.draw(nodes, result.change);
+    // A long list starts with the nodes of the selected partition.
+    const first = nodes.filter(({ name }) => nodes.length > drawnNodesMax && chosen?.nodes.includes(name));
+    nodeList.draw([...new Set([...first, ...nodes])], result.change);
     traffic.draw(result.status);
   }
 
