@@ -358,6 +358,7 @@ let platform = folder(
             ]
         ),
         module("Dashboard", ["HTTP", "JSON", "Primitives"], files: "Page"),
+        module("DemoCatalog", ["JSON", "Primitives", "YAML"]),
         module(
             "ClusterReports",
             [
@@ -531,9 +532,9 @@ let processes = folder(
             "Supervisor",
             [
                 "AWSServiceHosts", "ClusterFiles", "ClusterProcesses", "ClusterReports",
-                "CommandKit", "ControlAPI", "ControlServer", "Dashboard", "EventLoop",
-                "FaultModel", "Faults", "HTTP", "HTTPClient", "JSON", "Placement", "Primitives",
-                "Telemetry", "Timeline", "Topology", "Tracing", "UserText",
+                "CommandKit", "ControlAPI", "ControlServer", "Dashboard", "DemoCatalog",
+                "EventLoop", "FaultModel", "Faults", "HTTP", "HTTPClient", "JSON", "Placement",
+                "Primitives", "Telemetry", "Timeline", "Topology", "Tracing", "UserText",
             ]
         ),
         module(
@@ -649,10 +650,10 @@ let cli = folder(
         module(
             "Demos",
             [
-                "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "EventLoop",
-                "Experiments", "HTTPClient", "JSON", "Primitives", "TableTemplates",
-                "TemporaryClusters", "Topology",
-            ]
+                "ClusterFiles", "CommandKit", "ControlAPI", "DemoCatalog", "EventLoop",
+                "Experiments", "HTTPClient", "JSON", "Primitives", "TemporaryClusters", "Topology",
+            ],
+            files: "Data"
         ),
         module("DeployManifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
         module(

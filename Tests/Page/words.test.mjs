@@ -7,7 +7,7 @@ import "./modules.mjs";
 const { Film } = await import("atoll/film.js");
 const { wayWords } = await import("atoll/line.js");
 const { sentence } = await import("atoll/sentence.js");
-const { missingPrerequisite, obstacle } = await import("atoll/storyrunner.js");
+const { missingPrerequisite, blockingCondition } = await import("atoll/demo-run.js");
 const { backlog, waitingText } = await import("atoll/words.js");
 
 const second = 1e6;
@@ -72,10 +72,10 @@ test("a repeating fault is shown between its occurrences, and not after the last
   assert.deepEqual(idsAt(5), ["f1.2"]);
 });
 
-test("a story names what the cluster lacks", () => {
-  assert.equal(obstacle({}, film({})), null);
+test("a demo names what the cluster lacks", () => {
+  assert.equal(blockingCondition({ regions: 2 }, film({})), null);
   assert.deepEqual(missingPrerequisite({ regions: 3 }, film({}), "off"),
     { text: "Needs 3 regions; this cluster has 2.", command: "atoll up three-regions" });
-  assert.equal(obstacle({}, film({ states: ["ready", "dead"] })), "Needs there to be up.");
-  assert.equal(obstacle({ regions: 1 }, film({ states: ["ready", "dead"] })), null);
+  assert.equal(blockingCondition({ regions: 2 }, film({ states: ["ready", "dead"] })), "Needs there to be up.");
+  assert.equal(blockingCondition({ regions: 1 }, film({ states: ["ready", "dead"] })), null);
 });

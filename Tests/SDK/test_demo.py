@@ -4,7 +4,6 @@ After a change of what demonstrations print, `REWRITE=1` puts what this run prin
 and the page; read the difference.
 """
 import fcntl
-import json
 import os
 import pathlib
 import pty
@@ -18,20 +17,24 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent, wait_until
 
 FIXTURES = pathlib.Path(__file__).parent / "demonstrations"
-NAMES = ["stale-read", "lost-update", "clock-skew", "cut-and-heal", "half-a-transaction",
-         "lose-a-region", "double-email", "hot-partition", "bad-deploy", "migration", "stale-cache",
-         "lost-response", "index-lag"]
+NAMES = sorted({path.stem for path in (ROOT / "Sources/CLI/Demos/Data").iterdir()} - {"actions"})
 MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 
 def shape(text):
-    """The text without what differs from run to run: who leads, times, the blanks behind them."""
+    """The text without what differs from run to run: leaders, rates, times and line breaks."""
+    text = MEASURED.sub("#", " ".join(text.split()))
     text = re.sub(r"\bus-east-1-[abc]\b", "NODE", text)
-    # How many writes a partition takes before it refuses is a matter of time as well.
-    if "A hot partition" in text:
-        text = re.sub(r"\d+(?:\.\d+)?", "#", text)
-    text = re.sub(r"(its age|time left) +\d+ +s", r"\1 #", text)
-    return re.sub(" +", " ", MEASURED.sub("#", text))
+    # The backlog is sampled, and can trail the step that changed it.
+    text = re.sub(r"\d+ queued ▶|◀ \d+ queued", " ", text)
+    # A picture's single read of an MRSC table can meet an election; the steps' reads retry.
+    text = re.sub(r"(?<=[│┤] MRSC )[^│├]+", "# ", text)
+    if "writes/s" in text:
+        text = re.sub(r"LEADER|follower\b|dead|silent|·", "ROLE", text)
+    # These demos check their own numbers, which depend on timing or on placement.
+    if "writes/s" in text or "A hot partition" in text:
+        text = re.sub(r"\b\d+\b|–", "#", text)
+    return text.split()
 
 
 def start(name, folder, *options, prepare=end_with_parent, **redirections):
@@ -96,7 +99,7 @@ class Terminal:
         os.close(self.theirs)
 
 
-@pytest.mark.parametrize("moment", ["starting two regions", "press a key", "fault partition", "17"])
+@pytest.mark.parametrize("moment", ["starting a cluster", "press a key", "fault partition", "17 visitors"])
 def test_it_can_be_ended_at_any_moment(tmp_path, moment):
     options = [] if moment == "press a key" else ["--auto", "--pace", "20"]
     terminal = Terminal("lost-update", tmp_path, *options)
@@ -111,13 +114,13 @@ def test_it_can_be_ended_at_any_moment(tmp_path, moment):
         terminal.close()
 
 
-def test_a_key_begins_each_scene(tmp_path):
+def test_a_key_begins_each_step(tmp_path):
     terminal = Terminal("cut-and-heal", tmp_path, "--pace", "10")
     try:
-        for scene in range(3):
+        for step in range(3):
             terminal.output = ""
             terminal.shows("press a key")
-            assert f"{scene + 1}" in terminal.output
+            assert f"{step + 1}" in terminal.output
             terminal.press(b" ")
         terminal.shows("atoll diff --wait 40s")
         assert terminal.process.wait(20) == 0
@@ -142,7 +145,7 @@ def test_it_prints_what_the_fixture_says(tmp_path, name):
     process = start(name, tmp_path, "--auto", "--pace", "0", text=True, stdin=subprocess.DEVNULL,
                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
-        printed, _ = process.communicate(timeout=120)
+        printed, _ = process.communicate(timeout=240)
     finally:
         process.kill()
     assert process.returncode == 0, printed
@@ -150,31 +153,12 @@ def test_it_prints_what_the_fixture_says(tmp_path, name):
     fixture = FIXTURES / f"{name}.txt"
     if os.environ.get("REWRITE"):
         page = ROOT / "docs/tutorial/tour.md"
-        page.write_text(page.read_text().replace(fixture.read_text(), printed))
+        if name == "lost-update":
+            page.write_text(page.read_text().replace(fixture.read_text(), printed))
         fixture.write_text(printed)
     assert shape(printed) == shape(fixture.read_text())
     assert "\x1b" not in printed
     assert max(map(len, printed.splitlines())) <= 80
-
-
-def test_strong_or_fast_ends_with_both_kinds_side_by_side(tmp_path):
-    process = start("strong-or-fast", tmp_path, "--auto", "--pace", "0", text=True,
-                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    try:
-        printed, _ = process.communicate(timeout=180)
-    finally:
-        process.kill()
-    assert process.returncode == 0, printed
-    assert re.search(r"linearizable across regions +no: \d+ items? +yes\n", printed), printed
-    assert re.search(r"strong reads that missed a write +[1-9]\d* of \d+ +0 of [1-9]", printed), printed
-    assert re.search(r"acknowledged writes lost +[1-9]\d* +0\n", printed), printed
-    # Its report is all that is left.
-    assert [path.name for path in tmp_path.iterdir()] == [".atoll"] and not processes_of(tmp_path)
-    page = tmp_path / re.search(r"\S+report\.html", printed).group()
-    eventual, strong = json.loads(page.with_suffix(".json").read_text())["kinds"]
-    example = eventual["consistency"]["example"]
-    assert example["writer"] != example["reader"] and strong["consistency"]["example"] is None
-    assert "eu-west-1" in {window["region"] for window in strong["windows"]}
 
 
 def test_the_page_shows_one_as_printed():

@@ -1,4 +1,4 @@
-"""The dashboard's navigation, outage labels, pending changes and stories, in Chromium."""
+"""The dashboard's navigation, outage labels, pending changes and demos, in Chromium."""
 
 import itertools
 import json
@@ -24,7 +24,7 @@ def cluster():
 
 @pytest.fixture(scope="module")
 def shared_page(cluster, browser):  # noqa: F811
-    page = Page(browser, address(cluster) + "#stories")
+    page = Page(browser, address(cluster) + "#demos")
     page.tab.set_default_timeout(TIMEOUT_MS)
     yield page
     page.context.close()
@@ -32,9 +32,9 @@ def shared_page(cluster, browser):  # noqa: F811
 
 @pytest.fixture
 def page(cluster, shared_page):
-    """The file's one tab, at the list of stories; loading it takes longer than most tests."""
+    """The file's one tab, at the list of demos; loading it takes longer than most tests."""
     shared_page.tab.get_by_role("link", name="Demos").click()
-    expect(shared_page.tab.locator(".story-list")).to_be_visible()
+    expect(shared_page.tab.locator(".demo-list")).to_be_visible()
     yield shared_page
     cluster.heal()
 
@@ -53,11 +53,11 @@ def overview(page):
 
 
 def leftovers(cluster):
-    """The stories' tables, once per region, and the active faults."""
+    """The demos' tables, once per region, and the active faults."""
     regions = [region["name"] for region in cluster.state["regions"]]
     names = [name for each in regions for name in cluster.client(each).list_tables()["TableNames"]]
     faults = json.loads(request(cluster, "GET", "/v1/faults")[1])["faults"]
-    return [name for name in names if name.startswith("atoll-story")] + faults
+    return [name for name in names if name.startswith("atoll-demo")] + faults
 
 
 def test_an_empty_cluster_shows_how_to_connect(cluster, page):
@@ -127,7 +127,7 @@ def test_request_disk_and_repeating_faults_are_shown(cluster, shop, page):
     expect(active.locator("li")).to_have_count(2)
     assert [fault["kind"] for fault in cluster.json("faults")["faults"]] == ["request", "disk"]
     page.tab.get_by_role("link", name="Demos").click()
-    expect(page.tab.locator("#stories")).to_contain_text("Heal the active faults first.")
+    expect(page.tab.locator("#demos")).to_contain_text("Heal the active faults first.")
     expect(page.button("Start: A lost update")).to_be_disabled()
 
 
@@ -147,69 +147,70 @@ def appears(page, selector):
 
 
 def play(page, title, by_hand=False):
-    """Runs a story by keyboard, and returns its results; `by_hand` clicks the pending changes."""
+    """Runs a demo by keyboard, and returns its results; `by_hand` clicks the pending changes."""
     start = f"[aria-label='Start: {title}']:enabled"
     appears(page, start)
     page.tab.press(start, "Enter")
     for step in itertools.count(1):
-        label = appears(page, "#stories .primary:not([aria-busy])")
+        label = appears(page, "#demos .primary:not([aria-busy])")
         if label == "Clean up and finish":
             assert "cannot continue" not in page.text, page.text
-            return " ".join(page.tab.locator(".story-result").all_inner_texts())
+            return " ".join(page.tab.locator(".demo-result").all_inner_texts())
         if by_hand and label.startswith("Deliver"):
             appears(page, "body:not(:has(.pending-tray[aria-busy]))")
             page.tab.locator("#map .pending:visible").first.click()
-            appears(page, f".story-steps > :nth-child({step}) .story-result:not(:empty)")
+            appears(page, f".demo-steps > :nth-child({step}) .demo-result:not(:empty)")
         else:
-            page.tab.press("#stories .primary", "Enter")
+            page.tab.press("#demos .primary", "Enter")
 
 
 def finish(page):
-    page.tab.press("#stories .primary", "Enter")
-    appears(page, "#stories:not(:has(.story-steps))")
+    page.tab.press("#demos .primary", "Enter")
+    appears(page, "#demos:not(:has(.demo-steps))")
 
 
-STORIES = {
-    "A lost update": (False, "Both regions have [23], not 5"),
+DEMOS = {
+    "A lost update": (False, "(10|7), not 17"),
     "Half a transaction": (True, f"The sum in {EU} is (60|140), not 100.* is 100 again"),
     "A stale index": (True, "the query finds 0.* The query finds 1 order"),
     "A lost response": (False, "already 5.* The stock is 10, not 5.* The stock is 5"),
     "A stale read": (False, f"{US} returns 12, and {EU} returns 10"),
     "Cut and heal": (False, f"{EU} knows 2.* all 5 orders"),
     "Lose a region": (False, "had 1 of 3.* all 4 orders"),
-    "Two e-mails for one order": (False, "made 2 stream records"),
-    "Clock skew": (False, "Both regions have 10"),
+    "Two e-mails for one order": (False, "made 2 stream records.* 1 of 2 records"),
+    "Clock skew": (False, "Both regions have 10.* 22 wins"),
 }
 
 
-def test_every_demo_is_a_story(cluster, page):
+def test_the_terminal_and_the_dashboard_list_the_same_demos(cluster, page):
     demos = re.findall(r"^  ([a-z-]+)  ", cluster.atoll("demo").stdout, re.M)
-    rows = page.tab.locator(".story-list li")
-    assert sorted(rows.evaluate_all("rows => rows.map(row => row.dataset.story)")) == sorted(demos)
+    rows = page.tab.locator(".demo-list li")
+    assert sorted(rows.evaluate_all("rows => rows.map(row => row.dataset.demo)")) == sorted(demos)
 
 
-def test_a_story_names_what_the_cluster_lacks(page):
-    for story, text, topology in (
+def test_a_demo_names_what_the_cluster_lacks(page):
+    for demo, text, topology in (
         ("hot-partition", "Needs capacity ×0.01; this cluster's is off.", "throttled"),
         ("stale-cache", f"Needs a DAX cache in {US}.", "cached"),
         ("strong-or-fast", "Needs 3 regions; this cluster has 2.", "three-regions"),
+        ("leader-dies", f"Needs 3 nodes in {US}.", "three-regions"),
     ):
-        row = page.tab.locator(f"[data-story={story}]")
+        row = page.tab.locator(f"[data-demo={demo}]")
         expect(row).to_contain_text(f"{text} Stop this cluster and run atoll up {topology}")
         expect(row.locator("button")).to_be_disabled()
 
 
-def test_each_story_runs_and_cleans_up(cluster, page):
-    """test_page_stories.py runs the other stories."""
-    for title, (by_hand, results) in STORIES.items():
+def test_each_demo_runs_and_cleans_up(cluster, page):
+    """test_page_demos.py runs the other demos."""
+    for title, (by_hand, results) in DEMOS.items():
         assert re.search(results, play(page, title, by_hand)), page.text
         finish(page)
         assert leftovers(cluster) == []
     assert not page.complaints
 
 
-def test_a_story_reports_what_really_happened(cluster, page):
-    """Without the story's pause the read is not stale, and the page must not claim that it is."""
+def test_a_demo_reports_what_really_happened(cluster, page):
+    """Without the demo's pause the read is not stale, and the page must not claim that it is."""
     page.button("Start: A stale read").click()
     page.button("Set the price to 12").click()
     expect(page.button("Read both")).to_be_visible()
@@ -218,12 +219,14 @@ def test_a_story_reports_what_really_happened(cluster, page):
         page.tab.get_by_role("region", name=EU, exact=True).locator(".readings dd")
     ).to_have_text("12")
     page.button("Read both").click()
-    page.shows(f"{EU} GetItem ring returned 12, but the demo expects 10.", seconds=90)
+    page.shows(f"{EU} GetItem ring → 12, but the demo expects 10.", seconds=90)
     page.check()
     finish(page)
+    # The cleanup got a 404 for the fault that this test has healed.
+    page.complaints.clear()
 
 
-def test_a_reload_cleans_up_a_running_story(cluster, page):
+def test_a_reload_cleans_up_a_running_demo(cluster, page):
     page.button("Start: A stale index").click()
     page.button("Store the order").click()
     expect(page.button("Query the index")).to_be_visible()

@@ -3,7 +3,7 @@ import EventLoop
 import Glibc
 import Topology
 
-/// `atoll demo`: shows colleagues what happens between regions, on a cluster of its own.
+/// Implements `atoll demo`, which lists the demos or plays one.
 public enum DemoCommand {
     public static let all = CommandSpec.all(
         in: """
@@ -21,32 +21,31 @@ public enum DemoCommand {
             console.print(self.list(console.style))
             return ExitCode.done
         }
-        let found = Playbill.demonstrations.first { $0.playbill.name == name }
-        guard let demonstration = found else {
-            let names = Playbill.all.map(\.name)
+        guard let demo = Demo.all.first(where: { $0.name == name }) else {
+            let names = Demo.all.map(\.name)
             let all = "; available: " + names.joined(separator: ", ")
             throw UsageError(
-                "there is no demonstration \(name)"
+                "there is no demo \(name)"
                     + Suggestion.clause(for: name, among: names, otherwise: all),
                 hint: "\"atoll demo\" describes each one."
             )
         }
         raiseFileDescriptorLimit()
         let isLive = try self.canRedraw(console.style)
-        let performance = Performance(
-            demonstration: demonstration,
+        let demoRun = DemoRun(
+            demo: demo,
             style: console.style,
             isLive: isLive,
-            // Without a terminal nobody would know that a key is waited for.
+            // The prompt for a key appears only in a terminal.
             isAutomatic: command.has("--auto") || !isLive,
             pace: command.value("--pace").flatMap { Int($0) } ?? 100
         )
-        let failure = try MainLoop.run { loop in await performance.run(on: loop) }
+        let failure = try MainLoop.run { loop in await demoRun.run(on: loop) }
         if let failure { throw failure }
         return ExitCode.done
     }
 
-    /// Whether lines that were printed can be changed.
+    /// Returns whether the output is a terminal that can redraw lines.
     private static func canRedraw(_ style: TextStyle) throws(ClusterError) -> Bool {
         guard let width = style.width, getenv("TERM").map({ String(cString: $0) }) != "dumb" else {
             return false
@@ -62,14 +61,14 @@ public enum DemoCommand {
 
     private static func list(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
-        for playbill in Playbill.all {
-            table.row([.plain(playbill.name), .plain(playbill.summary)])
+        for demo in Demo.all {
+            table.row([.plain(demo.name), .plain(demo.text("summary"))])
         }
         return "Demos of multi-region behavior. Each runs on its own temporary cluster:\n\n"
             + table.rendered(style)
-            + "\nStart with: atoll demo \(Playbill.all[0].name)\n"
+            + "\nStart with: atoll demo \(Demo.all[0].name)\n"
             + style.dim(
-                "Each takes less than a minute. Press a key for each scene, or use --auto.\n"
+                "Each takes less than a minute. Press a key for each step, or use --auto.\n"
             )
     }
 }

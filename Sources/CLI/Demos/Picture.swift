@@ -1,170 +1,151 @@
 public import CommandKit
+public import ControlAPI
 
-/// Two regions side by side with the line between them, as text of 76 columns.
+/// One region, or two with the link between them, as text of up to 76 columns.
 ///
 /// ```
 /// ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
-/// │ visitors  10                 │ 10 wait ▶  │ visitors   7                 │
-/// │ counted   10                 ├─── cut ────┤ counted    7                 │
-/// ╰──────────────────────────────╯  ◀ 7 wait  ╰──────────────────────────────╯
+/// │ counter   10                 │10 queued ▶ │ counter    7                 │
+/// │ visitors  10                 ├─── cut ────┤ visitors   7                 │
+/// ╰──────────────────────────────╯ ◀ 7 queued ╰──────────────────────────────╯
 /// ```
 ///
-/// Colours only repeat what the words say.
-public struct Picture: Equatable, Sendable {
-    /// What is special about a value.
-    public enum Remark: Equatable, Sendable {
-        case plain(String), good(String), bad(String)
-
-        fileprivate var text: String {
-            switch self {
-            case .plain(let text), .good(let text), .bad(let text): text
-            }
-        }
-
-        fileprivate func styled(_ text: String, _ style: TextStyle) -> String {
-            switch self {
-            case .plain: style.dim(text)
-            case .good: style.green(text)
-            case .bad: style.red(text)
-            }
-        }
-    }
-
-    public struct Row: Equatable, Sendable {
-        public var label: String
-        /// Nil when nobody answered.
+/// Colors carry no information that the text lacks.
+public struct Picture: Sendable {
+    public struct Row: Sendable {
+        let label: String
+        /// The value is nil if the item is absent or the read failed.
         public var value: Int?
-        public var remark: Remark?
+        public var warning: String?
 
-        public init(_ label: String, _ value: Int?, _ remark: Remark? = nil) {
+        public init(_ label: String, value: Int?, warning: String? = nil) {
             self.label = label
             self.value = value
-            self.remark = remark
+            self.warning = warning
         }
 
         fileprivate var valueText: String { self.value.map { "\($0)" } ?? "–" }
     }
 
-    public struct Region: Equatable, Sendable {
-        /// `us-east-1`.
-        public var id: String
-        /// Where that is, as people say it.
-        public var place: String
+    public struct Region: Sendable {
+        let name: String
+        let title: String
         public var rows: [Row]
-        /// What is wrong with all of it: `silent`.
-        public var trouble: String?
+        /// A fault of the whole region, such as `dead`.
+        var fault: String?
 
-        public init(_ id: String, _ place: String, _ rows: [Row]) {
-            self.id = id
-            self.place = place
+        public init(_ name: String, place: String, rows: [Row]) {
+            self.name = name
+            self.title = "\(name) · \(place)"
             self.rows = rows
         }
-
-        fileprivate var name: String { "\(self.id) · \(self.place)" }
     }
 
-    public struct Line: Equatable, Sendable {
-        /// `cut` or `slow`; nil while it is as it should be.
-        public var trouble: String?
-        /// Changes that have not arrived on the other side.
-        public var waitingRightward = 0
-        public var waitingLeftward = 0
+    struct Link: Sendable {
+        /// The fault is `cut` or `paused`, and nil on a healthy link.
+        var fault: String?
+        var queuedRightward: UInt64 = 0
+        var queuedLeftward: UInt64 = 0
     }
 
+    private static let panelWidth = 32
+    private static let linkWidth = 12
+    static let width = 2 * panelWidth + linkWidth
+
+    /// Both regions have the same number of rows.
     public var left: Region
-    public var right: Region
-    public var line = Line()
+    public var right: Region?
+    private(set) var link = Link()
 
-    static let panelWidth = 32
-    static let lineWidth = 12
-    static let width = 2 * panelWidth + lineWidth
-
-    public init(_ left: Region, _ right: Region) {
+    public init(left: Region, right: Region?) {
         self.left = left
         self.right = right
     }
 
+    /// Adds the active faults, whose titles have the form `clock eu-west-1 +2s`.
+    public mutating func show(faults: [FaultStatus]) {
+        for fault in faults where !fault.healing && fault.active != false {
+            let words = fault.title.split(separator: " ").map(String.init)
+            switch fault.kind {
+            case "partition": self.link.fault = "cut"
+            case "pause-replication": self.link.fault = "paused"
+            case "region-down", "clock":
+                let prefix = fault.kind == "clock" ? "clock " : ""
+                let text = prefix + words.dropFirst(2).joined(separator: " ")
+                if self.left.name == words[1] { self.left.fault = text }
+                if self.right?.name == words[1] { self.right?.fault = text }
+            default: break
+            }
+        }
+    }
+
+    /// Adds the number of unreplicated changes in each direction.
+    public mutating func show(lag: [SupervisorAPI.LagEntry]) {
+        func backlog(from source: Region?, to destination: Region?) -> UInt64 {
+            lag.first { $0.source == source?.name && $0.destination == destination?.name }?
+                .backlogChanges ?? 0
+        }
+        self.link.queuedRightward = backlog(from: self.left, to: self.right)
+        self.link.queuedLeftward = backlog(from: self.right, to: self.left)
+    }
+
     public func lines(_ style: TextStyle) -> [String] {
-        let height = max(self.left.rows.count, self.right.rows.count)
-        let link = 1 + height / 2
-        let (left, right) = (
-            self.panel(self.left, height, joined: (link, "├", atEnd: true), style),
-            self.panel(self.right, height, joined: (link, "┤", atEnd: false), style)
-        )
-        return left.indices.map { place in
-            let between =
-                switch place {
-                case link: self.drawnLine(style)
-                case link - 1: Self.centred(self.queue(self.line.waitingRightward, "", " ▶"))
-                case link + 1: Self.centred(self.queue(self.line.waitingLeftward, "◀ ", ""))
-                default: Self.centred("")
-                }
-            return left[place] + between + right[place]
+        guard let other = self.right else {
+            return self.panel(self.left, linkEdges: ("│", "│"), style: style)
+        }
+        let left = self.panel(self.left, linkEdges: ("│", "├"), style: style)
+        let right = self.panel(other, linkEdges: ("┤", "│"), style: style)
+        return left.indices.map { left[$0] + self.gap(atLine: $0, style: style) + right[$0] }
+    }
+
+    private var linkLine: Int { 1 + self.left.rows.count / 2 }
+
+    private func gap(atLine line: Int, style: TextStyle) -> String {
+        let link = self.link
+        switch line - self.linkLine {
+        case 0:
+            return link.fault.map { style.red(Self.centered(" \($0) ", filler: "─")) }
+                ?? style.dim(Self.centered("", filler: "─"))
+        case -1 where link.queuedRightward > 0:
+            return Self.centered("\(link.queuedRightward) queued ▶")
+        case 1 where link.queuedLeftward > 0:
+            return Self.centered("◀ \(link.queuedLeftward) queued")
+        default: return Self.centered("")
         }
     }
 
-    // MARK: Parts
-
-    private func queue(_ count: Int, _ before: String, _ behind: String) -> String {
-        count > 0 ? "\(before)\(count) queued\(behind)" : ""
+    private static func centered(_ text: String, filler: Character = " ") -> String {
+        let padding = max(0, self.linkWidth - text.count)
+        return String(repeating: filler, count: padding / 2) + text
+            + String(repeating: filler, count: padding - padding / 2)
     }
 
-    private func drawnLine(_ style: TextStyle) -> String {
-        guard let trouble = self.line.trouble else {
-            return style.dim(String(repeating: "─", count: Self.lineWidth))
+    private func panel(_ region: Region, linkEdges: (String, String), style: TextStyle) -> [String]
+    {
+        let rule = { (used: Int) in String(repeating: "─", count: max(0, Self.panelWidth - used)) }
+        let top =
+            style.dim("╭─ ") + style.bold(region.title)
+            + style.dim(" \(rule(region.title.count + 5))╮")
+        let rows = zip(1..., region.rows).map { line, row in
+            let (start, end) = line == self.linkLine ? linkEdges : ("│", "│")
+            return "\(style.dim(start)) \(self.text(of: row, style: style)) \(style.dim(end))"
         }
-        return style.red(Self.centred(" \(trouble) ", filling: "─"))
-    }
-
-    private static func centred(_ text: String, filling blank: Character = " ") -> String {
-        let room = max(0, self.lineWidth - text.count)
-        return String(repeating: blank, count: room / 2) + text
-            + String(repeating: blank, count: room - room / 2)
-    }
-
-    private typealias Joint = (place: Int, sign: String, atEnd: Bool)
-
-    private func panel(
-        _ region: Region,
-        _ height: Int,
-        joined joint: Joint,
-        _ style: TextStyle
-    ) -> [String] {
-        let fill = { String(repeating: "─", count: max(0, Self.panelWidth - $0)) }
-        var lines = [
-            style.dim("╭─ ") + style.bold(region.name)
-                + style.dim(" " + fill(region.name.count + 5) + "╮")
-        ]
-        for place in 0..<height {
-            let row = place < region.rows.count ? self.row(region.rows[place], style) : nil
-            let isJoint = place + 1 == joint.place
-            let start = isJoint && !joint.atEnd ? joint.sign : "│"
-            let end = isJoint && joint.atEnd ? joint.sign : "│"
-            let text = row ?? String(repeating: " ", count: Self.panelWidth - 4)
-            lines.append(style.dim(start) + " " + text + " " + style.dim(end))
+        let bottom = region.fault.map {
+            style.dim("╰\(rule($0.count + 5)) ") + style.red($0) + style.dim(" ─╯")
         }
-        if let trouble = region.trouble {
-            lines.append(
-                style.dim("╰" + fill(trouble.count + 5) + " ") + style.red(trouble)
-                    + style.dim(" ─╯")
-            )
-        } else {
-            lines.append(style.dim("╰" + fill(2) + "╯"))
-        }
-        return lines
+        return [top] + rows + [bottom ?? style.dim("╰\(rule(2))╯")]
     }
 
-    /// Labels and values stand beneath each other, in both regions alike.
-    private func row(_ row: Row, _ style: TextStyle) -> String {
-        let all = self.left.rows + self.right.rows
-        let labels = all.map(\.label.count).max() ?? 0
-        let values = all.map(\.valueText.count).max() ?? 0
-        let label = row.label + String(repeating: " ", count: labels - row.label.count)
-        let value = String(repeating: " ", count: values - row.valueText.count) + row.valueText
-        let room = max(0, Self.panelWidth - 4 - labels - values - 4)
-        let remark = String((row.remark?.text ?? "").prefix(room))
-        return label + "  " + style.bold(value) + "  "
-            + (row.remark?.styled(remark, style) ?? "")
-            + String(repeating: " ", count: room - remark.count)
+    /// Aligns a row with all others in both regions.
+    private func text(of row: Row, style: TextStyle) -> String {
+        let spaces = { (count: Int) in String(repeating: " ", count: count) }
+        let all = self.left.rows + (self.right?.rows ?? [])
+        let labelWidth = all.map(\.label.count).max() ?? 0
+        let valueWidth = all.map(\.valueText.count).max() ?? 0
+        let gap = spaces(labelWidth - row.label.count + valueWidth - row.valueText.count)
+        let warningWidth = max(0, Self.panelWidth - labelWidth - valueWidth - 8)
+        let warning = String((row.warning ?? "").prefix(warningWidth))
+        return "\(row.label)  \(gap)\(style.bold(row.valueText))  \(style.red(warning))"
+            + spaces(warningWidth - warning.count)
     }
 }

@@ -1,22 +1,21 @@
 import CommandKit
 import Glibc
 
-/// What people see: text that stays, and beneath it a picture that changes while things happen.
+/// Prints permanent text, and below it a picture that is redrawn while a step runs.
 ///
-/// A picture is drawn over the one before. Where that cannot be, because the output is no terminal,
-/// only pictures that stay are printed.
+/// If the output is not a terminal, only the final picture of each step is printed.
 @MainLoop final class Screen {
     let style: TextStyle
     /// Whether one picture can be drawn over another.
     let isLive: Bool
-    /// Called when nobody reads any more, as behind `| head`.
-    var onGone: () -> Void = {}
+    /// Called when the output is closed, for example by `| head`.
+    var onOutputClosed: () -> Void = {}
     private var isClosed = false
     private var isPrompting = false
-    /// What can still change: a picture, with blank lines around it.
+    /// The lines that the next redraw replaces.
     private var picture: [String] = []
-    /// Whether the last line that stays is a blank one.
-    private var isApart = false
+    /// Whether the last permanent line is blank.
+    private var endsWithBlankLine = false
 
     private nonisolated static let margin = "  "
     private static let textWidth = 76
@@ -27,28 +26,25 @@ import Glibc
         self.isLive = isLive
     }
 
-    // MARK: What stays
+    // MARK: Permanent text
 
     func title(_ text: String) { self.print(["", self.style.bold(text)]) }
 
-    /// A paragraph, broken between words.
-    func say(_ text: String) { self.print(Self.broken(text, at: Self.textWidth)) }
+    func paragraph(_ text: String) { self.print(Self.wrapped(text, at: Self.textWidth)) }
 
-    /// What is about to happen, with its number.
-    func announce(_ number: Int, _ text: String) {
-        let lines = Self.broken(text, at: Self.textWidth - 3)
+    func step(_ number: Int, text: String) {
+        let lines = Self.wrapped(text, at: Self.textWidth - 3)
         let numbered = lines.enumerated().map { index, line in
             (index == 0 ? self.style.dim("\(number)") : " ") + "  " + self.style.bold(line)
         }
-        self.print((self.isApart ? [] : [""]) + numbered)
+        self.print((self.endsWithBlankLine ? [] : [""]) + numbered)
     }
 
-    /// A command as people type it.
-    func command(_ text: String) { self.print([self.style.dim("$ ") + text]) }
+    func note(_ text: String) {
+        self.print(Self.wrapped(text, at: Self.textWidth).map(self.style.dim))
+    }
 
-    func aside(_ text: String) { self.print([self.style.dim(text)]) }
-
-    /// Commands beneath each other, each with what it is for.
+    /// Lists commands with their purposes as aligned comments.
     func suggest(_ commands: [(command: String, purpose: String)]) {
         let width = commands.map(\.command.count).max() ?? 0
         let lines = commands.map { command, purpose in
@@ -58,31 +54,31 @@ import Glibc
         self.print(["", self.style.bold("Try it yourself")] + lines + [""])
     }
 
-    /// Lines as they are, such as those of a table.
-    func print(_ lines: [String]) {
+    private func print(_ lines: [String]) {
         self.write(
             self.erasure + Self.text(of: lines) + (self.isLive ? Self.text(of: self.picture) : "")
         )
-        self.isApart = lines.last?.isEmpty ?? self.isApart
+        self.endsWithBlankLine = lines.last?.isEmpty ?? self.endsWithBlankLine
     }
 
-    // MARK: What changes
+    // MARK: Temporary text
 
-    func draw(_ picture: Picture) {
-        let lines = (self.isApart ? [] : [""]) + picture.lines(self.style) + [""]
+    func draw(_ picture: [String]) {
+        let lines = (self.endsWithBlankLine ? [] : [""]) + picture + [""]
         guard lines != self.picture else { return }
         if self.isLive { self.write(self.erasure + Self.text(of: lines)) }
         self.picture = lines
     }
 
-    /// The picture that was drawn last stays; the next one comes beneath.
-    func keep() {
+    /// Draws a picture and makes it permanent.
+    func keep(_ picture: [String]) {
+        self.draw(picture)
         if !self.isLive { self.write(Self.text(of: self.picture)) }
         self.picture = []
-        self.isApart = true
+        self.endsWithBlankLine = true
     }
 
-    /// A line that is soon gone; only where that can be.
+    /// Shows a temporary line if the output is a terminal.
     func prompt(_ text: String) {
         guard self.isLive else { return }
         self.isPrompting = true
@@ -94,7 +90,7 @@ import Glibc
         self.isPrompting = false
     }
 
-    /// Nothing is written from now on.
+    /// Discards all further output.
     func close() {
         self.removePrompt()
         self.isClosed = true
@@ -102,7 +98,7 @@ import Glibc
 
     // MARK: Writing
 
-    /// Moves up to where the picture began, and clears all from there.
+    /// The escape sequence that erases the current picture.
     private var erasure: String {
         self.isLive && !self.picture.isEmpty ? "\u{1B}[\(self.picture.count)A\u{1B}[J" : ""
     }
@@ -113,10 +109,10 @@ import Glibc
 
     private func write(_ text: String) {
         guard !self.isClosed, !text.isEmpty else { return }
-        if !Files.write(Array(text.utf8), to: STDOUT_FILENO) { self.onGone() }
+        if !Files.write(Array(text.utf8), to: STDOUT_FILENO) { self.onOutputClosed() }
     }
 
-    private static func broken(_ text: String, at width: Int) -> [String] {
+    private static func wrapped(_ text: String, at width: Int) -> [String] {
         var lines: [String] = []
         for word in text.split(separator: " ") {
             if let line = lines.last, line.count + 1 + word.count <= width {

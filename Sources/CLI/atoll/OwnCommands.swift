@@ -65,7 +65,7 @@ enum OwnCommands {
         case "EFFECT": return RequestEffect.names
         case "SHELL": return ["bash", "fish", "zsh"]
         case "EXPERIMENT": return ExperimentCommands.names
-        case "DEMO": return Playbill.all.map(\.name)
+        case "DEMO": return Demo.all.map(\.name)
         case "TOPOLOGY": return TopologyFiles.standard.names
         case "REGION", "NODE", "TARGET", "A", "B":
             let name = words.drop { $0 != "--cluster" }.dropFirst().first

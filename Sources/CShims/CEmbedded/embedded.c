@@ -31,6 +31,24 @@ END
 BEGIN("page/data.css")
 #embed "../../Platform/Dashboard/Page/data.css"
 END
+BEGIN("page/demo-actions.js")
+#embed "../../Platform/Dashboard/Page/demo-actions.js"
+END
+BEGIN("page/demo-figure.js")
+#embed "../../Platform/Dashboard/Page/demo-figure.js"
+END
+BEGIN("page/demo-player.js")
+#embed "../../Platform/Dashboard/Page/demo-player.js"
+END
+BEGIN("page/demo-run.js")
+#embed "../../Platform/Dashboard/Page/demo-run.js"
+END
+BEGIN("page/demo-scope.js")
+#embed "../../Platform/Dashboard/Page/demo-scope.js"
+END
+BEGIN("page/demos.js")
+#embed "../../Platform/Dashboard/Page/demos.js"
+END
 BEGIN("page/dots.js")
 #embed "../../Platform/Dashboard/Page/dots.js"
 END
@@ -174,15 +192,6 @@ BEGIN("page/state.js")
 END
 BEGIN("page/steps.css")
 #embed "../../Platform/Dashboard/Page/steps.css"
-END
-BEGIN("page/stories.js")
-#embed "../../Platform/Dashboard/Page/stories.js"
-END
-BEGIN("page/storylist.js")
-#embed "../../Platform/Dashboard/Page/storylist.js"
-END
-BEGIN("page/storyrunner.js")
-#embed "../../Platform/Dashboard/Page/storyrunner.js"
 END
 BEGIN("page/strip.js")
 #embed "../../Platform/Dashboard/Page/strip.js"
@@ -621,6 +630,65 @@ BEGIN("adapters/ruby/start.sh")
 END
 BEGIN("adapters/ruby/text.rb")
 #embed "../../../scripts/adapters/ruby/text.rb"
+END
+// This style sheet overrides the others, so it comes last.
+BEGIN("page/demos.css")
+#embed "../../Platform/Dashboard/Page/demos.css"
+END
+// Users see the demos in this order.
+BEGIN("demos/actions.yaml")
+#embed "../../CLI/Demos/Data/actions.yaml"
+END
+BEGIN("demos/stale-read.yaml")
+#embed "../../CLI/Demos/Data/stale-read.yaml"
+END
+BEGIN("demos/lost-update.yaml")
+#embed "../../CLI/Demos/Data/lost-update.yaml"
+END
+BEGIN("demos/clock-skew.yaml")
+#embed "../../CLI/Demos/Data/clock-skew.yaml"
+END
+BEGIN("demos/cut-and-heal.yaml")
+#embed "../../CLI/Demos/Data/cut-and-heal.yaml"
+END
+BEGIN("demos/half-a-transaction.yaml")
+#embed "../../CLI/Demos/Data/half-a-transaction.yaml"
+END
+BEGIN("demos/lose-a-region.yaml")
+#embed "../../CLI/Demos/Data/lose-a-region.yaml"
+END
+BEGIN("demos/double-email.yaml")
+#embed "../../CLI/Demos/Data/double-email.yaml"
+END
+BEGIN("demos/hot-partition.yaml")
+#embed "../../CLI/Demos/Data/hot-partition.yaml"
+END
+BEGIN("demos/bad-deploy.yaml")
+#embed "../../CLI/Demos/Data/bad-deploy.yaml"
+END
+BEGIN("demos/migration.yaml")
+#embed "../../CLI/Demos/Data/migration.yaml"
+END
+BEGIN("demos/stale-cache.yaml")
+#embed "../../CLI/Demos/Data/stale-cache.yaml"
+END
+BEGIN("demos/lost-response.yaml")
+#embed "../../CLI/Demos/Data/lost-response.yaml"
+END
+BEGIN("demos/index-lag.yaml")
+#embed "../../CLI/Demos/Data/index-lag.yaml"
+END
+BEGIN("demos/strong-or-fast.yaml")
+#embed "../../CLI/Demos/Data/strong-or-fast.yaml"
+END
+BEGIN("demos/node-joins.yaml")
+#embed "../../CLI/Demos/Data/node-joins.yaml"
+END
+BEGIN("demos/leader-dies.yaml")
+#embed "../../CLI/Demos/Data/leader-dies.yaml"
+END
+BEGIN("demos/hot-key.yaml")
+#embed "../../CLI/Demos/Data/hot-key.yaml"
 END
     {0, 0},
 };

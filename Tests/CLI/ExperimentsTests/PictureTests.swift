@@ -7,10 +7,18 @@ import Experiments
 import Replays
 import Testing
 
-@Suite("Demonstrations") struct PictureTests {
+@Suite("Demos") struct PictureTests {
     private static let regions = Picture(
-        .init("us-east-1", "Virginia", [.init("counter", 10), .init("came here", 10)]),
-        .init("eu-west-1", "Ireland", [.init("counter", 7), .init("came here", 7, .bad("lost"))])
+        left: .init(
+            "us-east-1",
+            place: "Virginia",
+            rows: [.init("counter", value: 10), .init("came here", value: 10)]
+        ),
+        right: .init(
+            "eu-west-1",
+            place: "Ireland",
+            rows: [.init("counter", value: 7), .init("came here", value: 7, warning: "lost")]
+        )
     )
 
     @Test("two regions stand side by side, joined by their line") func whole() {
@@ -25,7 +33,7 @@ import Testing
 
     @Test("faults and what waits are shown where they are") func broken() {
         var picture = Self.regions
-        picture.right.rows[0].value = nil
+        picture.right?.rows[0].value = nil
         picture.show(faults: Self.faults)
         picture.show(lag: Self.lag)
         let lines = """
@@ -64,19 +72,19 @@ import Testing
 
     @Test("what is too long does not move the frame") func narrow() {
         var picture = Self.regions
-        picture.left.rows[1].remark = .bad("lost, and nobody knows where it went")
+        picture.left.rows[1].warning = "a warning that is wider than the panel"
         #expect(picture.lines(.plain).allSatisfy { $0.count == 76 })
     }
 
-    @Test("what one should try next can be typed as printed", arguments: Playbill.all.map(\.name))
+    @Test("what one should try next can be typed as printed", arguments: Demo.all.map(\.name))
     func next(name: String) throws {
-        let playbill = try #require(Playbill.all.first { $0.name == name })
+        let demo = try #require(Demo.all.first { $0.name == name })
         let parser = ArgumentParser(
             commands: CommandCatalog.all + ExperimentCommands.all + ReplayCommand.all
                 + PorterCommands.all
         )
-        let width = playbill.next.map(\.command.count).max() ?? 0
-        for (line, purpose) in playbill.next {
+        let width = demo.next.map(\.command.count).max() ?? 0
+        for (line, purpose) in demo.next {
             guard case .run = try parser.parse(line.split(separator: " ").map(String.init)) else {
                 Issue.record("atoll \(line) only prints help")
                 continue

@@ -5,6 +5,7 @@ import { build, make } from "atoll/elements.js";
 const rows = [
   ["?", "this help"], ["Esc", "close, or back to live"], ["h", "heal all"], ["s", "save a replay file"], ["/", "find in events"],
   ["← →", "step back or forward"], ["space", "play or pause"], ["l", "back to live"], ["1–5", "switch the view"],
+  ["p", "present, in the view Demos"],
 ];
 const notes = [
   "Click a region, a node or a link to inject a fault. Click an event to see the cluster's state at that time.",

@@ -63,7 +63,7 @@ export async function request(method, path, body, options = {}) {
   });
   const answer = await response.json().catch(() => ({}));
   if (response.ok) return answer;
-  throw new Error(reasonOf(answer) ?? `The cluster returned status ${response.status}.`);
+  throw new Error(reasonOf(answer) ?? `The cluster returned status ${response.status}.`, { cause: response.status });
 }
 
 /**

@@ -5,6 +5,8 @@ import { makeBeginning } from "atoll/beginning.js";
 import { makeStaleItems } from "atoll/caches.js";
 import { makeChart } from "atoll/chart.js";
 import { makeConnect } from "atoll/connect.js";
+import { removeLeftovers } from "atoll/demo-run.js";
+import { makeDemos } from "atoll/demos.js";
 import { put } from "atoll/elements.js";
 import { makeEvents } from "atoll/events.js";
 import { makeExperiment } from "atoll/experiment.js";
@@ -19,8 +21,6 @@ import { makeRequests } from "atoll/requests.js";
 import { makeRing } from "atoll/ring.js";
 import { makeSimulation } from "atoll/simulation.js";
 import { makeStandings } from "atoll/standings.js";
-import { makeStories } from "atoll/stories.js";
-import { removeLeftovers } from "atoll/storyrunner.js";
 import { makeStrip } from "atoll/strip.js";
 import { makeTables } from "atoll/tables.js";
 import { makeTip } from "atoll/tips.js";
@@ -33,6 +33,7 @@ let film = null;
 /** A time in the film; null: live. */
 let playhead = null;
 let isDue = false;
+let [isReloadDeferred, isReloadDue] = [false, false];
 /** Nobody opened this page: a forgotten tab has found another cluster. */
 const reloaded = "atoll-reloaded";
 
@@ -46,7 +47,7 @@ const actions = {
   go(at) { playhead = film.held = Math.min(Math.max(at, film.start), film.end); redraw(); },
   live() { playhead = kept ? film.end : null; film.held = null; redraw(); },
   open: (target, anchor) => menu.open(target, anchor),
-  request, say, heal, pull, redraw,
+  request, say, heal, pull, redraw, deferReload,
 };
 
 actions.pending = makePending(actions);
@@ -59,7 +60,7 @@ const views = makeViews(part("navigation"), [
   ...kept ? [] : [
     { id: "tables", title: "Tables", make: makeTables },
     { id: "requests", title: "Requests", make: makeRequests },
-    { id: "stories", title: "Demos", hasMap: true, root: part("stories"), make: makeStories },
+    { id: "demos", formerId: "stories", title: "Demos", hasMap: true, root: part("demos"), make: makeDemos },
     { id: "ring", title: "Ring", make: makeRing },
   ],
 ], actions);
@@ -122,15 +123,21 @@ function begin(json) {
   redraw();
 }
 
+/** A change of nodes reloads the page, which would end a demo that makes such a change itself. */
+function deferReload(isDeferred) {
+  isReloadDeferred = isDeferred;
+  if (!isDeferred && isReloadDue) location.reload();
+}
+
 function take(name, data) {
   if (!film) return name === "film" && begin(data);
   // Another cluster, with other names and another token; or nodes have come or gone.
   const cast = ({ beganAtMs, nodes }) => [beganAtMs, ...nodes.map((node) => node.name)].join();
   if (name === "film" && cast(film) !== cast(data)) {
     if (film.beganAtMs !== data.beganAtMs) sessionStorage.setItem(reloaded, "1");
-    return location.reload();
-  }
-  film.take(name, data);
+    if (!isReloadDeferred || film.beganAtMs !== data.beganAtMs) return location.reload();
+    [film, isReloadDue] = [new Film(data), true];
+  } else film.take(name, data);
   redraw();
 }
 

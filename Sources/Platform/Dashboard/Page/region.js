@@ -1,4 +1,4 @@
-// The box of one region: its nodes and traffic. beginning.js fills its slot, and stories.js its readings.
+// The box of one region: its nodes and traffic. beginning.js fills its slot, and demo-figure.js its readings.
 
 import { makeCaches } from "atoll/caches.js";
 import { make, put, regionColour } from "atoll/elements.js";

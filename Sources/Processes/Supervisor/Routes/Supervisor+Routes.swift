@@ -4,6 +4,7 @@ import ClusterProcesses
 import CommandKit
 import ControlAPI
 import ControlServer
+import DemoCatalog
 import HTTP
 import JSON
 import Telemetry
@@ -58,7 +59,10 @@ extension Supervisor {
     }
 
     private func page(_ request: ControlRequest) -> ServerAnswer? {
-        self.timeline.page(request, token: self.server?.pageGuard.token ?? "")
+        if request.method == .get, request.path == "/page/demos.json" {
+            return .file(DemoFiles.catalog.serialized(), .json)
+        }
+        return self.timeline.page(request, token: self.server?.pageGuard.token ?? "")
     }
 
     private func addFaultParser(to router: inout Router) {

@@ -1,0 +1,55 @@
+import DemoCatalog
+import JSON
+
+/// One file of `Data/`; the module's README describes its members.
+public struct Demo: Sendable {
+    public static let all = DemoFiles.catalog.list("demos").map(Demo.init)
+    /// The regions of a temporary cluster, of which a demo uses as many as it needs.
+    static let locations = [
+        (region: "us-east-1", place: "Virginia"), (region: "eu-west-1", place: "Ireland"),
+        (region: "ap-northeast-1", place: "Tokyo"),
+    ]
+    static let table = "shop"
+
+    let file: JSONValue
+
+    public var name: String { self.text("name") }
+
+    /// Commands to try afterwards, without the leading `atoll`.
+    public var next: [(command: String, purpose: String)] {
+        (self.file["next"]?.members ?? []).map { ($0.name, $0.value.displayText) }
+    }
+
+    func text(_ member: String) -> String { self.file[member]?.displayText ?? "" }
+
+    var regions: [String] { Self.locations.prefix(Int(self.file.count("regions"))).map(\.region) }
+
+    /// The demo's own actions and the shared ones, by name.
+    var actions: JSONValue {
+        (self.file["actions"] ?? [:]).adding(DemoFiles.catalog["actions"] ?? [:])
+    }
+
+    /// The variables with which the demo starts.
+    var scope: Scope {
+        let regions = self.regions.map(JSONValue.string)
+        return Scope(variables: [
+            "regions": .array(regions), "in": regions[0], "a": regions[0],
+            "b": regions.dropFirst().first ?? .null, "number": .string(self.text("number")),
+            "table": .string(Self.table), "second": .string("\(Self.table)-\(self.text("second"))"),
+        ])
+    }
+
+    /// The topology of the demo's temporary cluster, as YAML.
+    var topology: String {
+        let regions = self.regions.map { "{name: \($0), nodes: \(self.text("nodes"))}" }
+        let settings = ["dax": "dax: {nodes: 1}", "capacity": "capacity: x0.01"]
+        return """
+            name: demo
+            regions: [\(regions.joined(separator: ", "))]
+            replication-factor: \(self.text("nodes"))
+            partitions-per-table: \(self.text("partitions"))
+            \(settings[self.text("needs")] ?? "")
+
+            """
+    }
+}
